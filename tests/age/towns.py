@@ -53,7 +53,7 @@ def running(*homes: str) -> Iterator[None]:
             command = [sys.executable, "-m", "node.cli", "--home", home, "run"]
             node = stack.enter_context(subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
             stack.callback(node.terminate)
-        until(lambda: all(is_alive(Home(Path(home))) for home in homes), 120, "the nodes listen")
+        until(lambda: all(is_alive(Home(Path(home))) for home in homes), "the nodes listen")
         yield
 
 
@@ -176,16 +176,16 @@ def _let_nodes_meet(town: Town) -> None:
         return {row["agency"] for row in town.json("checkpoint show") if row["checkpoint"]}
 
     with running("mia-hq"):
-        until(lambda: town.json("status")["addresses"], 60, "it has an address", poll_s=0.2)
+        until(lambda: town.json("status")["addresses"], "it has an address", poll_s=0.2)
         addresses = town.json("status")["addresses"]
     for name in HOMES:
         home, is_first = open_home(Path(name)), name == "mia-hq"
         changed = {"listen": (addresses[0].partition("/p2p")[0],)} if is_first else {"peers": tuple(addresses)}
         home.settings_path.write_text(format_settings(replace(home.settings, **changed)))
     with running(*HOMES):
-        until(are_requests_delivered, 120, "the requests have their receipts", poll_s=0.5)
-        until(is_settled, 120, "the nodes agree", poll_s=0.5)
+        until(are_requests_delivered, "the requests have their receipts", poll_s=0.5)
+        until(is_settled, "the nodes agree", poll_s=0.5)
         for home in HOMES:
             request(Home(Path(home)).socket_path, {"op": "attest"})
-        until(lambda: len(list_attesting_agencies()) == 2, 60, "both agencies attest", poll_s=0.5)
-        until(is_settled, 120, "the nodes agree", poll_s=0.5)
+        until(lambda: len(list_attesting_agencies()) == 2, "both agencies attest", poll_s=0.5)
+        until(is_settled, "the nodes agree", poll_s=0.5)

@@ -41,7 +41,9 @@ def alerts(bench: Bench) -> None:
         subprocess.run(command, input=b"words\n", capture_output=True, check=True)
         wanted = [*HAMKOR, "--home", str(nodes.receiver.home.path), "wanted", "--json"]
         until(
-            lambda: plate in subprocess.run(wanted, capture_output=True, text=True, check=False).stdout, WAIT_S, plate
+            lambda: plate in subprocess.run(wanted, capture_output=True, text=True, check=False).stdout,
+            plate,
+            wait_s=WAIT_S,
         )
 
     busy_s, idle_s = {}, []

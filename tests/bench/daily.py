@@ -110,7 +110,7 @@ def _measure_traffic(pair: Pair, history: DailyHistory) -> list[Figure]:
     for runs in history.write_records(_LIVE_RECORDS, int(time.time()), gap_s=0):
         for run in runs:
             _submit(pair.first, run)
-            until(lambda: number(node, "entries") >= number(pair.first, "entries"), WAIT_S, "the entry")
+            until(lambda: number(node, "entries") >= number(pair.first, "entries"), "the entry", wait_s=WAIT_S)
     record_bytes = (pair.wire_bytes() - before) / _LIVE_RECORDS
     return [Figure("a new record with its checkpoints, metered", record_bytes / 1e3, "KB", 1)]
 

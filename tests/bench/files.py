@@ -89,7 +89,7 @@ def _fetch(nodes: list[Node], listed: bytes) -> float:
         store = FileStore(node.home.files_path)
         while missing := store.missing(listed):  # not all of them at each look: that would take from the nodes
             for known in missing:
-                until(partial(store.has, known), WAIT_S, "the file", poll_s=0.004)
+                until(partial(store.has, known), "the file", wait_s=WAIT_S, poll_s=0.004)
     return time.perf_counter() - start
 
 

@@ -60,7 +60,7 @@ def measure_first_sync(pair: Pair) -> FirstSync:
     """Start the empty second node, and measure it until it has also compared the checkpoints."""
     node, checkpoint_count = pair.second, _query_index(pair.first, _VERDICTS)
     meter, stages = measure_until_stored(pair)
-    until(lambda: _query_index(node, _VERDICTS) >= checkpoint_count, WAIT_S, "the verdicts", poll_s=1)
+    until(lambda: _query_index(node, _VERDICTS) >= checkpoint_count, "the verdicts", wait_s=WAIT_S, poll_s=1)
     compared = meter.read()
     wait_for_rest(node)
     index_bytes = _query_index(node, "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size")
@@ -72,9 +72,9 @@ def measure_until_stored(pair: Pair) -> tuple[_Meter, tuple[Stage, Stage, Stage]
     node, entries = pair.second, number(pair.first, "entries")
     with following(pair.first, node, list_peoples_logs(pair.first)) as has_records:
         node.start()
-        until(lambda: pair.connected, 60, "a connection", poll_s=0.001)
+        until(lambda: pair.connected, "a connection", poll_s=0.001)
         meter = _Meter(pair)
-        until(has_records, WAIT_S, "the officers' entries", poll_s=0.02)
+        until(has_records, "the officers' entries", wait_s=WAIT_S, poll_s=0.02)
     records = meter.read()
     with closing(open_lmdb(node.home.store_path, readonly=True)) as storage:
         arrived_count = count_arrived(storage)
@@ -90,7 +90,7 @@ def measure_until_stored(pair: Pair) -> tuple[_Meter, tuple[Stage, Stage, Stage]
                     stages[name] = meter.read()
             return len(stages) == len(pending)
 
-        until(note_stages, WAIT_S, "the first sync and the index", poll_s=0.05)
+        until(note_stages, "the first sync and the index", wait_s=WAIT_S, poll_s=0.05)
     return meter, (records, stages["searchable"], stages["stored"])
 
 
@@ -115,7 +115,9 @@ def wait_for_rest(node: Node) -> None:
         time.sleep(_REST_S)
         return processor_s(pid_of(node)) - before_s < 0.03
 
-    until(lambda: is_resting() and number(node, "projected") >= number(node, "entries"), WAIT_S, "the node's rest")
+    until(
+        lambda: is_resting() and number(node, "projected") >= number(node, "entries"), "the node's rest", wait_s=WAIT_S
+    )
 
 
 def pid_of(node: Node) -> int:

@@ -48,12 +48,12 @@ def _at(bench: Bench, size: int) -> dict[str, float]:
     try:
         cluster.start([first], linked=False)
         entries = number(first, "entries")
-        until(lambda: number(first, "projected") >= entries, WAIT_S, "the index")
+        until(lambda: number(first, "projected") >= entries, "the index", wait_s=WAIT_S)
         second.start()
-        until(lambda: pair.connected, 60, "a connection", poll_s=0.001)
+        until(lambda: pair.connected, "a connection", poll_s=0.001)
         signs = signing()
         with holding(second, entries) as holds:
-            seconds = timed(lambda: (cluster.ready(second), until(holds, WAIT_S, "sync", 0.005)))
+            seconds = timed(lambda: (cluster.ready(second), until(holds, "sync", wait_s=WAIT_S, poll_s=0.005)))
         found["sync"] = seconds / entries * (signs + signing()) / 2
         assert second.stop() == 0
         turn = count()

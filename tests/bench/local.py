@@ -108,7 +108,7 @@ def _importer(node: Node, author: SigningKey, key_path: Path) -> Callable[[], fl
     def work() -> float:
         size = 16 * BATCH
         drafts: list[Draft] = [("record", report(next(at)), ()) for _ in range(size)]
-        until(lambda: number(node, "projected") >= number(node, "entries"), WAIT_S, "the index")
+        until(lambda: number(node, "projected") >= number(node, "entries"), "the index", wait_s=WAIT_S)
         with open_node(node.home) as asked:
             return size / timed(lambda: write(asked, author, key_path, "record", drafts))
 
@@ -207,7 +207,7 @@ def commands(bench: Bench) -> None:
     words = plate(bench.size // 2)
     try:
         cluster.start(linked=False)
-        until(lambda: number(node, "projected") >= number(node, "entries"), WAIT_S, "the index")
+        until(lambda: number(node, "projected") >= number(node, "entries"), "the index", wait_s=WAIT_S)
 
         def inside() -> float:
             return timed(lambda: node.ask("find", words=words, limit=20))
@@ -271,7 +271,7 @@ def memory(bench: Bench) -> None:
         fill(node, cluster.officers, size)
         try:
             cluster.start(linked=False)
-            until(lambda node=node: number(node, "projected") >= number(node, "entries"), WAIT_S, "the index")
+            until(lambda node=node: number(node, "projected") >= number(node, "entries"), "the index", wait_s=WAIT_S)
             assert node.process is not None
             held.append([part / 2**20 for part in own_memory(node.process.pid)])
         finally:

@@ -51,7 +51,7 @@ def sync(bench: Bench) -> None:
             peers.writer(bench.table, bench.installed, HYPERCORE, bench.folder / "hypercore", bench.size)
         )
         cluster.start([first], linked=False)
-        until(lambda: number(first, "projected") >= number(first, "entries"), WAIT_S, "the sender's index")
+        until(lambda: number(first, "projected") >= number(first, "entries"), "the sender's index", wait_s=WAIT_S)
         ours, theirs, verifies = [], [], []
         for at in range(bench.rounds):
             verifies.append(verifying())
@@ -82,17 +82,17 @@ def _sync_once(bench: Bench, cluster: Cluster, at: int) -> Synced:
     first, second = pair.first, pair.second
     first_entries = number(first, "entries")
     second.start()
-    until(lambda: pair.connected, 60, "a connection", poll_s=0.001)
+    until(lambda: pair.connected, "a connection", poll_s=0.001)
     started = time.perf_counter()
     before = sum(processor_s(pid_of(node)) for node in (first, second))
     cluster.ready(second)
     with holding(second, first_entries) as holds:
-        until(holds, WAIT_S, "full sync", poll_s=0.005)
+        until(holds, "full sync", wait_s=WAIT_S, poll_s=0.005)
     seconds = time.perf_counter() - started
     spent = sum(processor_s(pid_of(node)) for node in (first, second)) - before
     wire = pair.wire_bytes()
     disk = folder_bytes(second.home.store_path)
-    until(lambda: number(second, "projected") >= first_entries, WAIT_S, "the receiver's index")
+    until(lambda: number(second, "projected") >= first_entries, "the receiver's index", wait_s=WAIT_S)
     indexed = time.perf_counter() - started
     search = sum(path.stat().st_size for path in second.home.path.glob("search.db*"))
     pair.settle()
@@ -180,7 +180,7 @@ def idle(bench: Bench) -> None:
                 pair.part()
                 before = pair.message_bytes()
                 pair.link()
-                until(lambda pair=pair: None not in _waits(pair), 60, "both know")
+                until(lambda pair=pair: None not in _waits(pair), "both know")
                 waited = max(wait for wait in _waits(pair) if wait is not None)
                 found.append((pair.message_bytes() - before, pair.wire_bytes(), waited))
                 pair.settle()
@@ -246,9 +246,14 @@ def gossip(bench: Bench) -> None:
         for node in cluster.nodes:
             node.start()
         for node in cluster.nodes:
-            until(lambda node=node: node.home.socket_path.exists(), WAIT_S, "a node")
-        until(lambda: all(number(node, "peers") == _GOSSIP_NODES - 1 for node in cluster.nodes), WAIT_S, "links", 1.0)
-        until(cluster.converged, WAIT_S, "equal roots", 0.5)
+            until(lambda node=node: node.home.socket_path.exists(), "a node", wait_s=WAIT_S)
+        until(
+            lambda: all(number(node, "peers") == _GOSSIP_NODES - 1 for node in cluster.nodes),
+            "links",
+            wait_s=WAIT_S,
+            poll_s=1.0,
+        )
+        until(cluster.converged, "equal roots", wait_s=WAIT_S, poll_s=0.5)
         before = sum(processor_s(pid_of(node)) for node in cluster.nodes)
         late, expected = _gossip(cluster)
         spent = sum(processor_s(pid_of(node)) for node in cluster.nodes) - before

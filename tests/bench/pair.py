@@ -43,14 +43,14 @@ class Pair:
         """Let them meet; returns when the kernel had the connection, on the clock of `time.perf_counter`."""
         for node in (self.second, self.first):
             node.ask("links", up=True)
-        until(lambda: self.connected, WAIT_S, "a connection", poll_s=0.0005)
+        until(lambda: self.connected, "a connection", wait_s=WAIT_S, poll_s=0.0005)
         return time.perf_counter()
 
     def part(self) -> None:
         """Close the link and keep it closed."""
         for node in (self.first, self.second):
             node.ask("links", up=False)
-        until(lambda: not self.connected, 60, "no connection")
+        until(lambda: not self.connected, "no connection")
 
     @property
     def connected(self) -> bool:
@@ -67,18 +67,18 @@ class Pair:
 
     def settle(self) -> None:
         """Wait until both hold the same and have nothing to index."""
-        until(lambda: self.first.status()["root"] == self.second.status()["root"], WAIT_S, "equal roots")
+        until(lambda: self.first.status()["root"] == self.second.status()["root"], "equal roots", wait_s=WAIT_S)
         for node in (self.first, self.second):
-            until(lambda node=node: number(node, "projected") >= number(node, "entries"), WAIT_S, "the index")
+            until(lambda node=node: number(node, "projected") >= number(node, "entries"), "the index", wait_s=WAIT_S)
 
     def meet(self) -> Met:
         """Link them, and wait until the second holds what was written last at the first; they are apart before."""
         before = self.message_bytes()
         with following(self.first, self.second, self._written) as holds:
             start = self.link()
-            until(holds, WAIT_S, "what is new", poll_s=0.001)
+            until(holds, "what is new", wait_s=WAIT_S, poll_s=0.001)
             seconds = time.perf_counter() - start
-        until(lambda: self.first.status()["root"] == self.second.status()["root"], 60, "equal roots")
+        until(lambda: self.first.status()["root"] == self.second.status()["root"], "equal roots")
         return Met(seconds, self.wire_bytes(), self.message_bytes() - before)
 
     def write(self, authors: Sequence[SigningKey], each: int, first: int) -> int:

@@ -76,17 +76,17 @@ class _World:
         pair = Pair(self.cluster, next(self._receivers))
         entries = number(self.first, "entries")
         pair.second.start()
-        until(lambda: pair.connected, 60, "a connection", poll_s=0.001)
+        until(lambda: pair.connected, "a connection", poll_s=0.001)
         with holding(pair.second, entries) as holds:
-            seconds = timed(lambda: until(holds, WAIT_S, "full sync", poll_s=0.005))
+            seconds = timed(lambda: until(holds, "full sync", wait_s=WAIT_S, poll_s=0.005))
         pair.settle()
         assert pair.second.stop() == 0
         return entries / seconds
 
     def settle(self) -> None:
         """Wait until the node's index has all, and what is sealed is open."""
-        until(lambda: number(self.first, "projected") >= number(self.first, "entries"), WAIT_S, "the index")
-        until(lambda: len(self.found()) > 0, WAIT_S, "what is sealed")
+        until(lambda: number(self.first, "projected") >= number(self.first, "entries"), "the index", wait_s=WAIT_S)
+        until(lambda: len(self.found()) > 0, "what is sealed", wait_s=WAIT_S)
 
     def found(self) -> list[object]:
         """The reports with one plate."""
@@ -156,7 +156,7 @@ def elsewhere(bench: Bench) -> None:
         for world in (own, other):
             world.cluster.start([world.first], linked=False)
         own.settle()
-        until(lambda: other.first.status().get("sealed_unread") == bench.size, WAIT_S, "the index")
+        until(lambda: other.first.status().get("sealed_unread") == bench.size, "the index", wait_s=WAIT_S)
         with other.shift():
             first = other.command()
             found = rounds(5 * bench.rounds, own=own.command, other=other.command)

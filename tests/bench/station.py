@@ -39,7 +39,7 @@ def station(bench: Bench) -> None:
         (units.folder / "account").mkdir()
         stack.callback(units.cluster.stop)
         units.cluster.start()
-        until(lambda: number(node, "projected") >= bench.size, WAIT_S, "the index", poll_s=1)
+        until(lambda: number(node, "projected") >= bench.size, "the index", wait_s=WAIT_S, poll_s=1)
         station_pid = stack.enter_context(station_process(node.home, f"{HOST}:{free_ports(1)[0]}")).pid
         devices = []
         for index, key in enumerate(keys):

@@ -134,7 +134,7 @@ def _command_s(node: Node, arguments: list[str]) -> float:
     """Run a command of the node's program. Return the processor time of both, until the index has caught up."""
 
     def spent_s() -> float:
-        until(lambda: number(node, "projected") >= number(node, "entries"), WAIT_S, "the index", poll_s=0.3)
+        until(lambda: number(node, "projected") >= number(node, "entries"), "the index", wait_s=WAIT_S, poll_s=0.3)
         assert node.process is not None
         return processor_s(node.process.pid) + os.times().children_user + os.times().children_system
 

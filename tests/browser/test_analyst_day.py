@@ -46,7 +46,7 @@ def test_table_is_checked_and_signed(units: Units, officer: Officer) -> None:
     officer.click("#readers label", "very agency")
     officer.follow("#sign")
     officer.see("main", "5 written")
-    until(lambda: len(units.run("karimov", "find", "type:seizure")["hits"]) == 5, 60, "the other node has them")
+    until(lambda: len(units.run("karimov", "find", "type:seizure")["hits"]) == 5, "the other node has them")
 
 
 def test_search_is_narrowed_sorted_and_exported(units: Units, officer: Officer) -> None:
@@ -69,7 +69,7 @@ def test_selected_record_is_tagged_and_linked(units: Units, officer: Officer) ->
     officer.see("dialog", "records that change: 1")
     officer.inspect("plan-for-many")
     officer.follow("dialog button", "Sign it as shown")
-    until(lambda: len(units.run("karimov", "find", "tag:konvoy")["hits"]) == 1, 60, "the other node has the tag")
+    until(lambda: len(units.run("karimov", "find", "tag:konvoy")["hits"]) == 1, "the other node has the tag")
     officer.follow("#hits tbody .day a")
     officer.follow("#tags [value=north]")
     officer.open_menu()

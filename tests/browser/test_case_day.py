@@ -26,7 +26,7 @@ def units(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Units]:
         running.write("karimov", "evidence", "give", exhibit, "--to=imt-4", "--seal=A 004411", "--mass=24350")
         for born in ("1991", "1964"):
             running.write("karimov", "add", "person", "names=Назаров Комил", f"date_of_birth={born}", "role=courier")
-        until(running.cluster.converged, 60, "both nodes hold the same")
+        until(running.cluster.converged, "both nodes hold the same")
         yield running
 
 
@@ -66,7 +66,7 @@ def test_question_from_the_case_is_open_until_its_answer_comes(units: Units, off
     officer.see("#questions", "Who sold")
     officer.inspect("case")
     officer.fill(".remark input", "Half a rem")
-    until(units.cluster.converged, 60, "both nodes hold the same")
+    until(units.cluster.converged, "both nodes hold the same")
     units.write("karimov", "reply", units.run("karimov", "rfi", "due")["rows"][0]["id"], "Saidov Rustam, in September")
     officer.see("#story", "Saidov Rustam, in September")
     officer.do("type", "ark")
@@ -85,5 +85,5 @@ def test_case_is_closed_after_a_warning_and_printed(officer: Officer) -> None:
     officer.see("#status", "concluded")
     officer.click("#paper")
     script = "document.querySelector('#viewer iframe').contentDocument.body?.innerText ?? ''"
-    until(lambda: "Outcome: Passed to the prosecutor" in officer.do("run", script), 60, "the case file")
+    until(lambda: "Outcome: Passed to the prosecutor" in officer.do("run", script), "the case file")
     officer.shoot("case-file")

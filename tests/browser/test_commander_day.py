@@ -28,7 +28,7 @@ def units(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Units]:
         )
         rows.write_text("\n".join(map(json.dumps, seizures)))
         running.write("karimov", "add", "seizure", "--file", str(rows))
-        until(running.cluster.converged, 60, "both nodes hold the same")
+        until(running.cluster.converged, "both nodes hold the same")
         yield running
 
 
@@ -57,7 +57,7 @@ def test_dates_and_then_a_calendar_month_are_chosen(officer: Officer) -> None:
 def test_report_follows_the_month_and_a_row_opens_its_seizures(officer: Officer) -> None:
     officer.click("#paper")
     script = "document.querySelector('#viewer iframe').contentDocument.body?.innerText ?? ''"
-    until(lambda: "From 1 March 2024 to 31 March 2024" in officer.do("run", script), 60, "the report")
+    until(lambda: "From 1 March 2024 to 31 March 2024" in officer.do("run", script), "the report")
     officer.do("press", "Escape")
     officer.follow("[data-substance=heroin]")
     officer.see("h1", "On record: 1")
@@ -68,10 +68,10 @@ def test_print_in_a_preview_prints_the_whole_report(officer: Officer) -> None:
     officer.click("#paper")
     frame = "document.querySelector('#viewer iframe')"
     text = f"{frame}.contentDocument.body?.innerText ?? ''"
-    until(lambda: "This preview lists 20 of 23 seizures." in officer.do("run", text), 60, "the preview")
+    until(lambda: "This preview lists 20 of 23 seizures." in officer.do("run", text), "the preview")
     officer.shoot("report-preview")
     note_rows = f"() => (window.printedRows = {frame}.contentDocument.querySelectorAll('.rows tbody tr').length)"
     officer.do("run", f"{frame}.addEventListener('load', () => ({frame}.contentWindow.print = {note_rows}))")
     officer.click("#viewer [type=button]")
-    until(lambda: officer.do("run", "window.printedRows ?? 0"), 60, "the printing")
+    until(lambda: officer.do("run", "window.printedRows ?? 0"), "the printing")
     assert officer.do("run", "window.printedRows") == 23

@@ -18,7 +18,7 @@ def units(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Units]:
         seizure = running.write(
             "tosheva", "add", "seizure", "seized_at=now", "region=UZ-SU", "items=geroin 24.35 kg kukun"
         )
-        until(running.cluster.converged, 60, "both nodes hold the same")
+        until(running.cluster.converged, "both nodes hold the same")
         running.write("karimov", "fix", seizure, "items=geroin 24.04 kg kukun")
         running.write("karimov", "alert", "send", "--to=imt-4", "--target=01A777BC", "Stop and search the fuel tank.")
         running.write("karimov", "ask", "imt-4", "Did 30K923EN pass Sariosiyo this week?")
@@ -28,7 +28,7 @@ def units(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Units]:
         running.write(
             "karimov", "op", "add", "--kind=surveillance", "--from=now", "--to=+9h", "--at=38.27,67.9", "--radius=9000"
         )
-        until(running.cluster.converged, 60, "both nodes hold the same")
+        until(running.cluster.converged, "both nodes hold the same")
         yield running
 
 
@@ -78,7 +78,7 @@ def test_all_that_waits_is_settled_on_the_first_screen(units: Units, officer: Of
     officer.follow("#writing .primary")
     officer.follow("nav [href='/']")
     assert officer.see("#count").endswith("1")  # the operations overlap until one of them is changed
-    until(units.cluster.converged, 60, "both nodes hold the same")
+    until(units.cluster.converged, "both nodes hold the same")
     assert units.run("karimov", "find", "type:seizure")["hits"][0]["fields"]["items"][0]["amount"] == "24.04"
     assert [row["urgency"] for row in units.run("karimov", "rfi", "due")["rows"]] == ["urgent"]
 

@@ -104,7 +104,7 @@ def test_every_form_names_its_readers_and_comes_back_whole(officer, units, recor
         officer.do("run", CHANGE_ALL)
         if not (typed := officer.do("run", READ_ALL)):
             continue
-        until(lambda: officer.do("run", IS_REPORTED), 30, "the page has what was typed")
+        until(lambda: officer.do("run", IS_REPORTED), "the page has what was typed")
         officer.go("location.reload()")
         assert officer.do("run", READ_ALL) == typed, f"{screen} after a reload"
         officer.go("location.assign('/cases?left')")
@@ -117,7 +117,7 @@ def test_task_comes_back_sealed_after_lock(officer, records):
     officer.go(f"location.assign('{screen}')")
     officer.do("run", CHANGE_ALL)
     typed = officer.do("run", READ_ALL)
-    until(lambda: officer.do("run", IS_REPORTED), 30, "the page has what was typed")
+    until(lambda: officer.do("run", IS_REPORTED), "the page has what was typed")
     officer.follow("form[action='/lock'] button")
     officer.sign_in()
     officer.go(f"location.assign('{screen}')")

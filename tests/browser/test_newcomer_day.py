@@ -52,4 +52,4 @@ def test_first_record_reaches_the_agency(tmp_path: Path, tmp_path_factory: pytes
         newcomer.fill("[name=title]", "Jartepa")
         newcomer.follow("#writing .primary")
         newcomer.see("#record", "D. Yusupova")
-        until(lambda: bool(units.run("karimov", "find", "Jartepa")["hits"]), 120, "the agency's node has it")
+        until(lambda: bool(units.run("karimov", "find", "Jartepa")["hits"]), "the agency's node has it")

@@ -21,7 +21,7 @@ def units(browser: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Un
     with running_units(tmp_path_factory.mktemp(browser), 2) as running:
         running.write("karimov", "add", "vehicle", f"plate={PLATE}", "make=MAN", "colour=white", "owner=Saidov Rustam")
         running.write("karimov", "alert", "send", "--to=imt-4", f"--target={PLATE}", "The driver may be armed.")
-        until(running.cluster.converged, 60, "both nodes hold the same")
+        until(running.cluster.converged, "both nodes hold the same")
         yield running
 
 
@@ -68,7 +68,7 @@ def test_seizure_survives_a_look_up_a_reload_and_the_lock(units: Units, officer:
     officer.inspect("seizure-form")
     officer.follow("#writing .primary")
     officer.see("h1", "24.35")
-    until(units.cluster.converged, 60, "both nodes hold the same")
+    until(units.cluster.converged, "both nodes hold the same")
     (seizure,) = units.run("karimov", "find", "type:seizure")["hits"]
     assert (seizure["fields"]["vehicles"], seizure["fields"]["concealment"]) == ([PLATE], "fuel tank")
     files = units.run("karimov", "show", seizure["id"])["files"]
@@ -100,7 +100,7 @@ def test_new_alert_rings_and_shows_its_text_over_a_form(units: Units, officer: O
     officer.click("#alarms .danger")
     officer.do("gone", "#alarms .alarm")
     officer.follow("#writing .primary")
-    until(units.cluster.converged, 60, "both nodes hold the same")
+    until(units.cluster.converged, "both nodes hold the same")
     (alert,) = units.run("karimov", "find", "type:alert", "unit:imt-4")["hits"]
     assert (alert["fields"]["instruction"], alert["fields"]["targets"]) == ("A second car fled", [PLATE])
 

@@ -9,7 +9,7 @@ import pytest
 
 from node.app.station.certificate import authority_path
 from tests.support.browser import Officer
-from tests.support.cluster import HANGS_S, until
+from tests.support.cluster import until
 from tests.support.device_browser import device_browser
 from tests.support.page_world import PLATE, Units, running_units
 from tests.support.paths import ROOT
@@ -104,7 +104,7 @@ def test_photo_is_attached_to_a_seizure_and_a_file_comes_back(
     assert officer.do("faults") == []
     officer.follow("#files button", report)
     saved = units.folder / "device/Downloads" / report
-    until(lambda: saved.exists() and saved.stat().st_size == 3 << 20, HANGS_S, "the download")
+    until(lambda: saved.exists() and saved.stat().st_size == 3 << 20, "the download")
 
 
 @pytest.mark.parametrize("code", ["uz", "ru", "en"])
@@ -175,7 +175,7 @@ def test_browser_asks_before_a_reload_that_would_overtake_the_choice_of_readers(
     asks = "!dispatchEvent(new Event('beforeunload', { cancelable: true }))"
     choose = "document.querySelector('#only-for').dispatchEvent(new Event('input', { bubbles: true }))"
     assert officer.do("run", f"{choose}, {asks}")
-    until(lambda: not officer.do("run", asks), HANGS_S, "the station has the choice")
+    until(lambda: not officer.do("run", asks), "the station has the choice")
 
 
 def test_choice_of_readers_that_never_reached_the_station_returns_with_its_text(officer: Officer) -> None:
@@ -185,7 +185,7 @@ def test_choice_of_readers_that_never_reached_the_station_returns_with_its_text(
     officer.fill("#only-for", "oct")
     officer.go("location.reload()")
     assert (officer.value("[name=narrative]"), officer.value("#only-for")) == ("Typed out of range", "oct")
-    until(lambda: officer.do("run", "history.state === null"), HANGS_S, "the station has the choice")
+    until(lambda: officer.do("run", "history.state === null"), "the station has the choice")
 
 
 def test_card_is_above_a_dialog_and_only_the_open_one_is_read(units: Units, officer: Officer) -> None:
@@ -200,7 +200,7 @@ def test_card_is_above_a_dialog_and_only_the_open_one_is_read(units: Units, offi
     officer.see("#alarms [data-open]", "A Nexia")
     assert not is_read(newer)
     officer.go("location.assign('/r/' + " + repr(units.run("karimov", "find", "Sariosiyo")["hits"][0]["id"]) + ")")
-    until(lambda: is_read(newer), HANGS_S, "the open card is read")
+    until(lambda: is_read(newer), "the open card is read")
     assert not is_read(older)
     assert officer.do("faults") == []
     officer.click("img.photo")
@@ -222,7 +222,7 @@ def test_watch_rings_until_the_card_is_touched(units: Units, officer: Officer, k
     officer.see("#alarms .targets", "30X555AA")
     officer.go("location.assign('/cases')")  # the ringing outlasts a screen
     officer.do("run", "void (window.buzzes = 0, navigator.vibrate = () => ++buzzes)")
-    until(lambda: officer.do("run", "buzzes") > 0, HANGS_S, "it rings again")
+    until(lambda: officer.do("run", "buzzes") > 0, "it rings again")
     officer.click("#alarms .unfold")
     count = officer.do("run", "buzzes")
     assert officer.do("run", "new Promise(resolve => setTimeout(() => resolve(buzzes), 6000))") == count

@@ -31,7 +31,7 @@ TASKS = {  # clicks, and keys beside the words that are typed
 def units(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Units]:
     with running_units(tmp_path_factory.mktemp("page"), 2) as running:
         running.fill(80)
-        until(running.cluster.converged, 60, "both nodes hold the same")
+        until(running.cluster.converged, "both nodes hold the same")
         yield running
 
 
@@ -78,7 +78,7 @@ def test_task_takes_few_clicks_and_keys(scene: Scene, task: str) -> None:
 
 
 def test_what_the_tasks_wrote_reached_the_other_node(units: Units, scene: Scene) -> None:
-    until(units.cluster.converged, 60, "both nodes hold the same")
+    until(units.cluster.converged, "both nodes hold the same")
     (seizure,) = units.run("karimov", "find", "type:seizure", "unit:imt-4")["hits"]
     assert (seizure["fields"]["items"][0]["mass_g"], seizure["fields"]["vehicles"]) == ("24410", ["01B204CA"])
     assert {row["author"]["unit"] for row in units.run("karimov", "rfi", "due")["rows"]} == {"imt-4"}
@@ -104,10 +104,10 @@ def test_alert_in_a_hidden_window_is_not_read(units: Units, scene: Scene) -> Non
     title = scene("hide", True)
     alert = units.write("karimov", "alert", "send", "--to=imt-4", "While nobody looks")
     scene("titleChanges", title)
-    until(lambda: unit()["delivered_ms"] and units.cluster.converged(), 60, "delivered")
+    until(lambda: unit()["delivered_ms"] and units.cluster.converged(), "delivered")
     assert unit()["read_ms"] is None
     scene("hide", False)
-    until(lambda: unit()["read_ms"], 60, "read")
+    until(lambda: unit()["read_ms"], "read")
 
 
 @pytest.mark.parametrize("task", TASKS)
@@ -123,7 +123,7 @@ def test_sealed_record_with_a_photo(scene: Scene) -> None:
 
 def test_cut_link_is_said(units: Units, scene: Scene) -> None:
     units.nodes["karimov"].kill()
-    until(lambda: not units.nodes["tosheva"].status()["peers"], 60, "no link")
+    until(lambda: not units.nodes["tosheva"].status()["peers"], "no link")
     scene("task", "ask a unit", "mouse")
     assert "NOT SENT" in scene("textOf", "[role=alert]")
 

@@ -19,7 +19,7 @@ from tests.support.released import LAST_RELEASE, released_program
 from tests.support.sealed_town import NODE
 from tests.support.sealed_town import town as town
 
-pytestmark = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
+pytestmark = [pytest.mark.live, pytest.mark.medium]
 SETUP = f"setup new.inv --name post --agency mia --unit post {NODE}"
 
 
@@ -37,7 +37,7 @@ def run(source, home, line):
 def running(source, home):
     with subprocess.Popen(**command_of(source, home, "run"), stderr=subprocess.DEVNULL) as node:
         try:
-            until(Path(home, "control.sock").exists, 60, f"{home} runs")
+            until(Path(home, "control.sock").exists, f"{home} runs")
             yield
         finally:
             node.terminate()
@@ -61,9 +61,9 @@ def check_that_the_newcomer_gets_everything(town, newcomer, line):
         nodes.enter_context(running(ROOT, "mia-hq"))
         nodes.enter_context(running(newcomer, "post"))
         for title in ("Burgut", "Lochin"):
-            until(lambda title=title: run(newcomer, "post", f"find {title}")[0] == 0, 60, f"{title} is found")
+            until(lambda title=title: run(newcomer, "post", f"find {title}")[0] == 0, f"{title} is found")
         if line:
-            until(lambda: "120" in run(newcomer, "post", line)[1], 60, "the desk is known")
+            until(lambda: "120" in run(newcomer, "post", line)[1], "the desk is known")
 
 
 @pytest.mark.parametrize("commit", [LAST_RELEASE, None])

@@ -131,7 +131,7 @@ def test_a_lost_key_is_found_at_any_depth() -> None:
     assert [*find_lost_keys(then, today)] == ["/rows/a/gone/by", "/rows/b/tags", "/total"]
 
 
-@pytest.mark.ci
+@pytest.mark.medium
 def test_no_key_of_the_last_release_is_lost(tmp_path: Path, tmp_path_factory: pytest.TempPathFactory) -> None:
     release = released_program(tmp_path_factory.getbasetemp())
     ids = run(release, tmp_path, WRITE, "sealing")

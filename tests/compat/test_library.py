@@ -81,8 +81,7 @@ def release(tmp_path_factory):
     return released_program(tmp_path_factory.getbasetemp())
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_library_has_every_name_and_argument_of_the_release(release):
     then, today = run(release, LIST_NAMES), run(ROOT, LIST_NAMES)
     assert then.pop("source").startswith(str(release))
@@ -92,8 +91,7 @@ def test_library_has_every_name_and_argument_of_the_release(release):
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_program_gets_the_answers_that_the_release_gave(release):
     then = run(release, PROGRAM)
     assert (then["found"], then["notices"]) == (["alert", "seizure"], [["wanted", True]])

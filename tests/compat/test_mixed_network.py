@@ -41,24 +41,22 @@ def two(tmp_path: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cl
         cluster.stop()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_released_node_and_todays_hold_the_same(two: Cluster) -> None:
     new = two.nodes[0]
     two.start()
     for number, node in enumerate(two.nodes):
         salted = [with_salt(seizure(one), bytes(range(16))) for one in (number, number + 2)]
         two.write(node, two.officers[number], salted)
-    until(lambda: {node.status()["records"] for node in two.nodes} == {4} and two.converged(), 30, "one ledger")
+    until(lambda: {node.status()["records"] for node in two.nodes} == {4} and two.converged(), "one ledger")
     status, out, _ = typed(new, "status")
     assert status == 0, out
-    until(lambda: new.ask("sent")["unsent"] == 0, 30, "the released node confirms")
+    until(lambda: new.ask("sent")["unsent"] == 0, "the released node confirms")
     (known,) = two.write_ids(new, two.officers[0], [seizure(9)])
-    until(lambda: new.ask("sent", id=known)["linked"][0]["holds"], 30, "it says that it holds the entry")
+    until(lambda: new.ask("sent", id=known)["linked"][0]["holds"], "it says that it holds the entry")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_released_node_gives_the_body_that_a_relay_kept_back(two: Cluster) -> None:
     new, old = two.nodes
     network_id, acts = certified(new)
@@ -80,12 +78,11 @@ def test_released_node_gives_the_body_that_a_relay_kept_back(two: Cluster) -> No
             entry = load(storage).entry(ids_of(whole)[0])
             return entry is not None and entry.body == b"ciphertext" * 30
 
-    until(has_body, 30, "the body")
+    until(has_body, "the body")
     assert [row["refused"] for row in (*new.ask("peers")["peers"], *old.ask("peers")["peers"])] == [{}, {}]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("dialler", [0, 1])
 def test_either_dials_the_other_and_nobody_is_blamed(two: Cluster, dialler: int) -> None:
     """Who dials cannot be dialled, and who is dialled knows no address. Then the released node is upgraded."""
@@ -98,7 +95,7 @@ def test_either_dials_the_other_and_nobody_is_blamed(two: Cluster, dialler: int)
     two.start()
     for number, node in enumerate(two.nodes):
         two.write(node, two.officers[number], [seizure(number), seizure(number + 2)])
-    until(lambda: {node.status()["records"] for node in two.nodes} == {4} and two.converged(), 30, "one ledger")
+    until(lambda: {node.status()["records"] for node in two.nodes} == {4} and two.converged(), "one ledger")
     for node, other in ((new, old), (old, new)):
         told = node.ask("peers")
         assert [(row["name"], row["up"], row["banned"], row["refused"]) for row in told["peers"]] == [
@@ -107,18 +104,17 @@ def test_either_dials_the_other_and_nobody_is_blamed(two: Cluster, dialler: int)
         assert told["strangers"] == []
     [peer] = new.ask("peers")["peers"]
     assert peer["program"].startswith("hamkor 0.9.0")
-    until(lambda: new.status()["programs"] == {peer["program"]: 1, THIS.program: 1}, 30, "its own version")
-    until(lambda: "version" in [row["kind"] for row in old.ask("log", limit=1000)["entries"]], 30, "it is carried")
+    until(lambda: new.status()["programs"] == {peer["program"]: 1, THIS.program: 1}, "its own version")
+    until(lambda: "version" in [row["kind"] for row in old.ask("log", limit=1000)["entries"]], "it is carried")
 
     old.stop()
     old.program = None
     two.start([old])
-    until(lambda: new.status()["programs"] == {THIS.program: 2}, 30, "its word has come")
+    until(lambda: new.status()["programs"] == {THIS.program: 2}, "its word has come")
     assert [row["program"] for row in new.ask("peers")["peers"]] == [THIS.program]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_released_node_agrees_with_checkpoints_that_leave_logs_behind(tmp_path: Path, tmp_path_factory) -> None:
     cluster = Cluster.found(tmp_path, nodes=5, checkpoint_s=1)
     new, old = cluster.nodes[0], cluster.nodes[-1]
@@ -137,19 +133,19 @@ def test_released_node_agrees_with_checkpoints_that_leave_logs_behind(tmp_path: 
     try:
         cluster.start()
         for number in range(3):
-            until(cluster.converged, 30, "one ledger")
+            until(cluster.converged, "one ledger")
             with closing(open_lmdb(new.home.store_path, readonly=True)) as storage:
                 held_sizes = {head.key: head.size for head in load(storage).heads}
             (record,) = cluster.write_ids(new, cluster.officers[0], [seizure(number)])
             for node in (new, old):
-                until(partial(is_receipted_by_all, node, record), 30, "receipts")
+                until(partial(is_receipted_by_all, node, record), "receipts")
         assert has_left_a_log_behind()
         for node in (new, old):
             rows = node.status()["checkpoints"]["nodes"]
             assert [(row["behind"]["entries"], row["differing"], row["otherwise"]) for row in rows] == [
                 (0, [], None)
             ] * 5
-        until(cluster.converged, 30, "one ledger")
+        until(cluster.converged, "one ledger")
     finally:
         cluster.stop()
     audit = [sys.executable, "-m", "node.cli", "audit", str(new.home.path), "--charter", str(new.home.path / "charter")]

@@ -26,7 +26,7 @@ from tests.support.released import released_program
 from tests.support.sealed_town import PASSPHRASE, Town
 from tests.support.sealed_town import town as town
 
-pytestmark = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
+pytestmark = [pytest.mark.live, pytest.mark.medium]
 WHY = "--why 'case 7'"
 ARGUMENTS = {
     "find": ["01A777BC", f"Yashirinov Anvar {WHY}"],
@@ -55,7 +55,7 @@ def node_of(program: Path):
     command = [sys.executable, "-m", "node.cli", "--home", "mia-hq", "run"]
     with subprocess.Popen(command, env=os.environ | {"PYTHONPATH": str(program)}, stdout=subprocess.DEVNULL) as node:
         try:
-            until(lambda: is_alive(Home(Path("mia-hq"))), 120, "the node listens")
+            until(lambda: is_alive(Home(Path("mia-hq"))), "the node listens")
             yield
         finally:
             node.terminate()
@@ -63,7 +63,7 @@ def node_of(program: Path):
 
 def check_new_alert_is_listed(town: Town):
     town.ok("alert send --to mia-hq --target 01B204CA Stop --yes", "Karimov")
-    until(lambda: "01B204CA" in town.run("wanted")[1], 60, "the alert is listed", poll_s=0.5)
+    until(lambda: "01B204CA" in town.run("wanted")[1], "the alert is listed", poll_s=0.5)
 
 
 @pytest.fixture

@@ -169,8 +169,7 @@ def ask_everything(source: Path, release: Path, homes: Path) -> dict:
     return stable(json.loads(run_program(source, homes, ASK_EVERYTHING, requests)))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_every_request_gets_the_answer_that_the_release_gave(release: Path, homes: Path) -> None:
     then = ask_everything(release, release, homes)
     assert {op for op, answer in then.items() if isinstance(answer, dict) and "refused" in answer} <= NEED_MORE
@@ -178,8 +177,7 @@ def test_every_request_gets_the_answer_that_the_release_gave(release: Path, home
     assert without_additions(ask_everything(ROOT, release, homes), then) == with_reworded_notes(then)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_cursor_of_the_release_starts_the_feed_again_and_skips_nothing(release: Path, homes: Path) -> None:
     (then,) = type_commands(release, homes, "changes")
     (today,) = type_commands(ROOT, homes, f"changes --since {then['cursor']}")
@@ -187,8 +185,7 @@ def test_cursor_of_the_release_starts_the_feed_again_and_skips_nothing(release: 
     assert [row["id"] for row in today["rows"]] == [row["id"] for row in then["rows"]] != []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_lists_shared_records_and_targets_read_as_they_did(release: Path, homes: Path) -> None:
     lines = ("readers --key t.key", "find Shamol --key a.key", "hits --key t.key", "desk")
     then = stable(type_commands(release, homes, *lines))
@@ -197,8 +194,7 @@ def test_lists_shared_records_and_targets_read_as_they_did(release: Path, homes:
     assert without_additions(stable(type_commands(ROOT, homes, *lines)), then) == then
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_usb_drive_and_example_programs_of_the_release_work(release: Path, homes: Path) -> None:
     type_commands(ROOT, homes, "--home imt-4 stick usb", "export ledger.bundle")
     (manual,) = [*release.glob("node/programs.md"), *release.glob("docs/api.md")]
@@ -212,22 +208,21 @@ def test_usb_drive_and_example_programs_of_the_release_work(release: Path, homes
     assert run_program(ROOT, homes, auditing) == run_program(release, homes, auditing)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("daemon_is_released", [False, True])
 def test_client_and_daemon_of_different_releases_understand_each_other(release, homes, daemon_is_released) -> None:
     source = release if daemon_is_released else ROOT
     command = [sys.executable, *shlex.split("-m node.cli --home hq run")]
     with subprocess.Popen(command, cwd=homes, env=os.environ | {"PYTHONPATH": str(source)}) as daemon:
         try:
-            until((homes / "hq/control.sock").exists, 60, "the node listens")
+            until((homes / "hq/control.sock").exists, "the node listens")
 
             def both_get_the_same() -> bool:  # the node's own first entries may arrive between the two
                 old, new = (ask_everything(client, release, homes) for client in (release, ROOT))
                 assert old.pop("status").keys() == new.pop("status").keys()
                 return old == new
 
-            until(both_get_the_same, 60, "the same answers")
+            until(both_get_the_same, "the same answers")
             if daemon_is_released:  # it does not know the request by which today's export selects
                 (table,) = type_commands(ROOT, homes, "export table.jsonl type:seizure")
                 assert table["records"] == 1

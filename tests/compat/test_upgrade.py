@@ -162,7 +162,7 @@ class Fleet(Cluster):
 
     @staticmethod
     def wait(true: Callable[[], bool], what: str) -> None:
-        until(true, 300, what, poll_s=0.5)
+        until(true, what, wait_s=300, poll_s=0.5)
 
     @staticmethod
     def peers(node: Node) -> dict[str, Any]:

@@ -30,7 +30,7 @@ def valid(family: str) -> list[Case]:
 def first_by_default(family: str, count: int) -> list[Any]:
     """The valid cases, of which all but the first ones are left to continuous integration."""
     cases = valid(family)
-    return [*cases[:count], *(pytest.param(case, marks=[pytest.mark.slow, pytest.mark.ci]) for case in cases[count:])]
+    return [*cases[:count], *(pytest.param(case, marks=pytest.mark.medium) for case in cases[count:])]
 
 
 def name_of(case: Case) -> str:

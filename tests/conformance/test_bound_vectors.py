@@ -217,8 +217,7 @@ CASES = [
 ]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("case", CASES)
 def test_what_happens_at_a_bound(case: Case, tmp_path: Path) -> None:
     CHECKS[case["is"]](case, tmp_path)

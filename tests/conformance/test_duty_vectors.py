@@ -34,7 +34,7 @@ from tests.vectors.fixtures.ledger import signer
 from tests.vectors.fixtures.vector_cast import T0
 
 NODE = signer("N")
-LONG = pytest.mark.slow, pytest.mark.ci
+LONG = [pytest.mark.medium]
 CASES = [pytest.param(case, id=case["name"], marks=LONG if len(case["steps"]) > 10 else ()) for case in valid("duty")]
 
 
@@ -151,8 +151,7 @@ async def play(case: Case, node: Node, patch: pytest.MonkeyPatch) -> None:
     await node.check_log()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("case", CASES)
 def test_what_a_node_writes_by_itself(case: Case, tmp_path: Path) -> None:
     charter = bytes.fromhex(case["charter"]) if "charter" in case else CHARTER_FILE

@@ -27,8 +27,7 @@ def assert_same(answers: list[dict[str, Any]]) -> None:
     assert different == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.skipif(not has_ledger(), reason="ledger.verify is not here")
 def test_ledger_says_what_the_single_file_says() -> None:
     assert_same([ledger(case) for case in made()[0]])

@@ -139,8 +139,7 @@ def both(title: str) -> list[Any]:
 # -- the claims -----------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_committed_files_are_what_the_generator_makes(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(SigningKey, "from_seed", cache(SigningKey.from_seed))  # it derives a few keys again and again
     assert make_vectors.main(["--check"]) == 0
@@ -331,16 +330,14 @@ def test_every_truncation_is_refused() -> None:
             assert refused_or(READ[family], raw, case) is REFUSED, (family, case["name"], len(raw))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(("family", "case"), small(SEALED))
 def test_every_changed_bit_is_refused(family: str, case: Case) -> None:
     for position, raw in enumerate(flips(raw_of(case))):
         assert refused_or(READ[family], raw, case) is REFUSED, position
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_every_changed_bit_is_refused_or_says_something_else() -> None:
     for param in small(OPEN):
         check_changed_bits(*param.values)

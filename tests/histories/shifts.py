@@ -39,7 +39,7 @@ def running(home, **settings):
     output.unlink(missing_ok=True)  # that of an earlier run says that the node is ready
     process = Forked(["--home", str(path.parent), "run"], output)
     try:
-        until(lambda: output.exists() and output.read_text().endswith("}\n"), 60, f"{home} runs")
+        until(lambda: output.exists() and output.read_text().endswith("}\n"), f"{home} runs")
         yield json.loads(output.read_text())["addresses"]
     finally:
         process.kill()

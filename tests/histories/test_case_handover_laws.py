@@ -56,7 +56,7 @@ def play(town: Town, protection: str, moves: list[tuple[str, str]]) -> tuple[str
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [pytest.param(1, marks=pytest.mark.ci), 2, 3, 4])
+@pytest.mark.parametrize("seed", [pytest.param(1, marks=pytest.mark.medium), 2, 3, 4])
 def test_handover_is_the_same_whatever_its_protection_its_node_and_later_events(town: Town, seed: int) -> None:
     draw = random.Random(seed)
     moves = [MOVES[0], *draw.choices(MOVES, k=4), draw.choice(MOVES[:2]), *draw.choices(MOVES[2:8], k=2)]

@@ -386,7 +386,7 @@ FRONT_ENDS: dict[str, Callable[[World], dict[str, Answer]]] = {
 @pytest.mark.live
 @pytest.mark.parametrize("reason", CASES)
 @pytest.mark.parametrize(
-    "front_end", [*(pytest.param(name, marks=pytest.mark.ci) for name in ("terminal", "library")), "page", "json"]
+    "front_end", [*(pytest.param(name, marks=pytest.mark.medium) for name in ("terminal", "library")), "page", "json"]
 )
 def test_an_answer_is_equal_or_names_the_reason(
     world_of: Callable[[str], World], record_property: Callable[[str, str], None], front_end: str, reason: str

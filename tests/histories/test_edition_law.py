@@ -139,7 +139,7 @@ class Weeks:
 @pytest.mark.parametrize(
     "seed",
     [
-        pytest.param(seed, marks=[] if seed in (0, 7) else [pytest.mark.slow, *[pytest.mark.ci] * (seed < 16)])
+        pytest.param(seed, marks=[] if seed in (0, 7) else [pytest.mark.slow, *[pytest.mark.medium] * (seed < 16)])
         for seed in range(64)
     ],
 )

@@ -132,7 +132,9 @@ def play_erasures(seed: int, folder: Path, rounds: int = 4) -> None:
 
 @pytest.mark.slow
 @pytest.mark.history
-@pytest.mark.parametrize("seed", [pytest.param(seed, marks=[pytest.mark.ci] * (seed == 1)) for seed in LONG_RUN_SEEDS])
+@pytest.mark.parametrize(
+    "seed", [pytest.param(seed, marks=[pytest.mark.medium] * (seed == 1)) for seed in LONG_RUN_SEEDS]
+)
 def test_an_erasure_changes_no_other_state(seed: int, tmp_path: Path) -> None:
     play_erasures(seed, tmp_path)
 

@@ -17,9 +17,8 @@ def test_every_output_is_compared() -> None:
     assert not list_unknown_screens()
 
 
-@pytest.mark.slow
 @pytest.mark.history
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.live
 def test_outputs_follow_a_few_histories() -> None:
     play(0, steps=7)

@@ -135,8 +135,7 @@ def check(town, seed, fault, length):
 
 
 @pytest.mark.parametrize(("seed", "fault"), [(1, ""), (2, "loss"), (3, "seal")])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_chain_has_exactly_the_alarms_that_were_planted(town, seed, fault):
     check(town, seed, fault, length=10)
 

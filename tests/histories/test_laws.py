@@ -92,15 +92,16 @@ def test_the_fault_quotes_a_line_that_exists(fault):
     assert right in (ROOT / file).read_text()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_short_history_keeps_the_laws():
     play_laws(0, steps=8)
 
 
 @pytest.mark.slow
 @pytest.mark.history
-@pytest.mark.parametrize("seed", [pytest.param(seed, marks=[pytest.mark.ci] * (seed == 1)) for seed in LONG_RUN_SEEDS])
+@pytest.mark.parametrize(
+    "seed", [pytest.param(seed, marks=[pytest.mark.medium] * (seed == 1)) for seed in LONG_RUN_SEEDS]
+)
 def test_nothing_returns_and_nothing_else_changes(seed):
     play_laws(seed)
 

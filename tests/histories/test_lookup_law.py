@@ -208,7 +208,7 @@ def folder(original_town, tmp_path):
 
 
 @pytest.mark.usefixtures("folder")
-@pytest.mark.parametrize("seed", [pytest.param(1, marks=pytest.mark.ci), *range(2, 9)])
+@pytest.mark.parametrize("seed", [pytest.param(1, marks=pytest.mark.medium), *range(2, 9)])
 def test_all_front_ends_give_the_same_records(seed):
     history, led_count = LookupHistory(seed), 0
     history.play(12)
@@ -253,7 +253,7 @@ def without_screen_arguments(requests):
     ]
 
 
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.usefixtures("folder")
 def test_a_terminal_does_not_decide_what_a_reading_command_asks_for():
     history, differing = LookupHistory(1), set()

@@ -12,9 +12,8 @@ def _in_new_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
 
 
-@pytest.mark.slow
 @pytest.mark.history
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.live
 def test_past_stays_after_a_move() -> None:
     play(1, actions=0, events=("move",))

@@ -344,11 +344,7 @@ def list_undoable_work(town):
     ("commands", "protection"),
     [
         pytest.param(QUICK, "kept from the addressee", id="quick"),
-        *(
-            pytest.param(CASES, name, id=name, marks=[pytest.mark.slow, pytest.mark.ci])
-            for name in PROTECTIONS
-            if name != "told"
-        ),
+        *(pytest.param(CASES, name, id=name, marks=pytest.mark.medium) for name in PROTECTIONS if name != "told"),
         pytest.param(CASES, "told", id="told", marks=pytest.mark.slow),  # it takes longer than the others together
     ],
 )
@@ -363,8 +359,7 @@ def test_a_careless_write_is_refused_or_reaches_its_addressee_and_no_outsider(to
     assert not faults, "\n".join([*writer.log, *faults])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("protection", PROTECTIONS)
 def test_a_careless_program_is_refused_or_reaches_its_addressee_and_no_outsider(town, protection):
     program = CarelessProgram(town, protection)

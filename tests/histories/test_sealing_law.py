@@ -212,8 +212,8 @@ class World:
         self.town.carry("mia-hq", "imt-4")
         with running("mia-hq", checkpoint_s=1) as addresses:
             with running("imt-4", peers=addresses, checkpoint_s=1):
-                until(lambda: self.count_attesting_nodes() == 2, 60, "the checkpoints that a proof needs", poll_s=1)
-                until(lambda: self.run("as-of mia-hq {now} find type:case")[1], 60, "a checkpoint", poll_s=1)
+                until(lambda: self.count_attesting_nodes() == 2, "the checkpoints that a proof needs", poll_s=1)
+                until(lambda: self.run("as-of mia-hq {now} find type:case")[1], "a checkpoint", poll_s=1)
             yield
 
     def count_attesting_nodes(self):
@@ -337,7 +337,7 @@ def test_every_reading_command_and_screen_is_compared_or_is_an_exception():
 @pytest.mark.slow
 @pytest.mark.history
 @pytest.mark.live
-@pytest.mark.parametrize("seed", [1, 2, 3, pytest.param(4, marks=pytest.mark.ci), 5, 6])
+@pytest.mark.parametrize("seed", [1, 2, 3, pytest.param(4, marks=pytest.mark.medium), 5, 6])
 def test_entitled_reader_gets_the_answers_of_plain_records_and_an_outsider_no_word(seed, tmp_path):
     """With an even seed, the node runs while it is read."""
     history, asked, ask = draw_history(seed, 12 if seed == 4 else 40), set(), ReadingNode.ask
@@ -373,10 +373,10 @@ def _list_gaps_in_watch(world):
     with running("scc-hq"), output.open("w") as stream, Popen(command, stdout=stream, env=env) as watch:
         try:
             add_case = partial(world.town.ok, "add case title=Ready --yes", "Umarov", "scc-hq")
-            until(lambda: read_lines() or watch.poll() or not add_case(), 60, "the watch has begun", poll_s=1)
+            until(lambda: read_lines() or watch.poll() or not add_case(), "the watch has begun", poll_s=1)
             world.town.carry("mia-hq", "scc-hq")
             with suppress(AssertionError):  # the gaps say more
-                until(lambda: watch.poll() or not list_gaps(), 30, "the watch has caught up")
+                until(lambda: watch.poll() or not list_gaps(), "the watch has caught up")
         finally:
             watch.kill()
     return list_gaps()

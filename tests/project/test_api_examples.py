@@ -66,8 +66,7 @@ def test_there_are_four_and_each_is_under_forty_lines():
     assert all(len(text.splitlines()) < 40 for text in PROGRAMS.values())
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_they_pass_mypy_and_a_misspelt_key_does_not(tmp_path):
     for name, text in {**PROGRAMS, "misspelt.py": PROGRAMS["mirror.py"].replace('["reset"]', '["rest"]')}.items():
         (tmp_path / name).write_text(text)
@@ -81,7 +80,7 @@ def test_they_pass_mypy_and_a_misspelt_key_does_not(tmp_path):
 
 @pytest.mark.live
 @pytest.mark.slow
-@pytest.mark.parametrize("size", [pytest.param(2500, marks=pytest.mark.ci), 20_000])
+@pytest.mark.parametrize("size", [pytest.param(2500, marks=pytest.mark.medium), 20_000])
 def test_the_mirror_equals_the_export_after_kills_corrections_a_revocation_and_an_erasure(office, tmp_path, size):
     node, database = office.nodes[0], tmp_path / "mirror.db"
     fill(node, office.cluster.officers[2:], size, time_ms=wall_ms())
@@ -96,7 +95,7 @@ def test_the_mirror_equals_the_export_after_kills_corrections_a_revocation_and_a
                 return not changes(client, why="the test", limit=1).get("not_searched")
             return False
 
-        until(is_up_to_date, HANGS_S + size / 100, "the index", poll_s=0.5)
+        until(is_up_to_date, "the index", wait_s=HANGS_S + size / 100, poll_s=0.5)
 
     def kill_in_the_middle():
         """Kill the mirror and the node after the mirror has stored one more page."""
@@ -110,7 +109,7 @@ def test_the_mirror_equals_the_export_after_kills_corrections_a_revocation_and_a
 
         wait_for_the_feed()
         with running(mirror):
-            until(has_stored_a_page, HANGS_S + size / 100, "a page")
+            until(has_stored_a_page, "a page", wait_s=HANGS_S + size / 100)
         node.kill()
         office.cluster.start()
 
@@ -156,8 +155,7 @@ def test_the_mirror_equals_the_export_after_kills_corrections_a_revocation_and_a
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_the_pager_misses_nothing_while_it_or_the_node_restarts(office, tmp_path):
     node, messages = office.nodes[0], tmp_path / "messages"
     messages.touch()
@@ -179,7 +177,7 @@ def test_the_pager_misses_nothing_while_it_or_the_node_restarts(office, tmp_path
         )
 
     def wait_for(count):
-        until(lambda: len(set(messages.read_text().splitlines())) >= count, HANGS_S, f"{count} messages")
+        until(lambda: len(set(messages.read_text().splitlines())) >= count, f"{count} messages")
 
     office.cluster.start()
     send("01A000AA", status="test")
@@ -203,8 +201,7 @@ def test_the_pager_misses_nothing_while_it_or_the_node_restarts(office, tmp_path
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_the_pager_leaves_out_sealed_and_marked_texts(office, tmp_path):
     node, messages = office.nodes[0], tmp_path / "messages"
     messages.touch()
@@ -215,7 +212,7 @@ def test_the_pager_leaves_out_sealed_and_marked_texts(office, tmp_path):
     marked = office.write(0, *alert, "handling.tlp=AMBER", by=0)
     sealed = office.write(0, *alert, "--to=unit-0", "--yes", by=0)
     with running(pager):
-        until(lambda: len(messages.read_text().splitlines()) >= 3, HANGS_S, "3 messages")
+        until(lambda: len(messages.read_text().splitlines()) >= 3, "3 messages")
     assert set(messages.read_text().splitlines()) == {
         f"{plain[:7]}: to unit-0: Stop 01A111AA",
         f"{marked[:7]}: a sealed or marked alert; read it in hamkor",
@@ -223,8 +220,7 @@ def test_the_pager_leaves_out_sealed_and_marked_texts(office, tmp_path):
     }
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.live
 def test_the_nightly_feed_corrects_changed_rows_and_names_retracted_ones(office, tmp_path):
     register, passphrase = tmp_path / "register.db", tmp_path / "passphrase"
@@ -250,8 +246,7 @@ def test_the_nightly_feed_corrects_changed_rows_and_names_retracted_ones(office,
     assert finished.stdout == "row 2 was not sent, because its record is retracted: fix the register\n"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.live
 def test_the_camera_records_each_sighting_once_and_learns_of_new_alerts(office, tmp_path):
     (passphrase := tmp_path / "passphrase").write_bytes(SECRET + b"\n")
@@ -269,7 +264,7 @@ def test_the_camera_records_each_sighting_once_and_learns_of_new_alerts(office, 
             show(line)
         assert [process.stdout.readline() for _ in range(2)] == ["01A111AA is wanted\n"] * 2
         second = office.write(0, *alert, "targets[]=01A222AA", by=2)
-        until(lambda: show("3 01A222AA") or wait_readable([process.stdout], 0.5), HANGS_S, "the new alert is known")
+        until(lambda: show("3 01A222AA") or wait_readable([process.stdout], 0.5), "the new alert is known")
         process.communicate()
     for record, seen in ((first, ("01A111AA", "camera 3, frame 2")), (second, ("01A222AA", "camera 3, frame 3"))):
         sightings = [step["fields"] for step in office.json(0, "show", record)["steps"] if step["type"] == "sighting"]

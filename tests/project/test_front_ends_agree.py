@@ -339,8 +339,7 @@ def networks(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Units, 
         yield terminal_units, page_units, served.window
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("name", TASKS)
 def test_terminal_and_page_sign_and_warn_alike(
     name: str, networks: tuple[Units, Units, Window], monkeypatch: pytest.MonkeyPatch

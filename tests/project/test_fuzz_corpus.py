@@ -35,8 +35,7 @@ def test_corpus_is_accepted_or_refused_by_the_rules(name: str) -> None:
     assert outcomes == {True, False}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("name", TARGETS)
 def test_damaged_seed_raises_only_our_errors(name: str) -> None:
     valid = [raw for raw in seeds()[name] if accepts(name, raw)]

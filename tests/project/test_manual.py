@@ -96,7 +96,7 @@ def follow(page: str, account: Path, folder: Path, outputs: Path) -> list[str]:
                 differences.append(f"{page}: $ {example.command}\n{printed}Exit status {status}; missing: {missing}\n")
             if started := re.fullmatch(r"hamkor --home (\S+) run &", example.command):
                 homes.append(folder / started[1])
-            until(lambda: nodes_have_settled(homes), HANGS_S, f"{differences}, then {example.command}", poll_s=0.2)
+            until(lambda: nodes_have_settled(homes), f"{differences}, then {example.command}", poll_s=0.2)
     return differences
 
 
@@ -108,8 +108,7 @@ def demo_account(folders: pytest.TempPathFactory) -> Iterator[Path]:
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_setup_script_makes_a_network_and_signs_nothing_when_repeated(tmp_path_factory: pytest.TempPathFactory) -> None:
     folder = tmp_path_factory.mktemp("setup")
     (script,) = re.findall(r"^```sh\n(.*?)^```", (ROOT / "docs/setup-files.md").read_text(), re.DOTALL | re.MULTILINE)

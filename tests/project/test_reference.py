@@ -38,8 +38,7 @@ def test_committed_files_are_up_to_date() -> None:
     assert stale_files() == [], "run `make reference` and commit the result"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_reference_does_not_depend_on_the_terminal_or_the_language(monkeypatch: pytest.MonkeyPatch) -> None:
     expected = generate()
     for stream in (sys.stdin, sys.stdout, sys.stderr):

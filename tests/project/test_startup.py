@@ -12,8 +12,7 @@ from tests.support.paths import ROOT
 MODULES_AND_PATTERNS_MAX = {"look-up": (230, 70), "first screen": (275, 20), "add": (310, 190)}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_daily_commands_load_few_modules_and_compile_few_patterns():
     for command, figures in measure(ROOT, 1).items():
         modules_max, patterns_max = MODULES_AND_PATTERNS_MAX[command]

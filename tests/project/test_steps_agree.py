@@ -392,8 +392,7 @@ def page_of(town_folder: Path) -> Iterator[Callable[[str], Any]]:
         yield cache(lambda name: stack.enter_context(serving_officer("mia-hq", name, PASSPHRASE.encode())))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("title", CASES)
 def test_careless_step_is_refused_or_warned_of_alike_in_every_way(title: str, page_of: Callable[[str], Any]) -> None:
     case, outcomes, ids = CASES[title], {}, {}

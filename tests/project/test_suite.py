@@ -22,8 +22,7 @@ def test_page(): pytest.skip("no browser is here")
 """
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_what_needs_git_or_history_never_skips_in_ci(tmp_path: Path) -> None:
     (tmp_path / "test_it.py").write_text(SKIPPING)
     environment = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST")}
@@ -35,8 +34,7 @@ def test_what_needs_git_or_history_never_skips_in_ci(tmp_path: Path) -> None:
     assert "the history has no commit b68b5eb" in done.stdout
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_installed_package_has_every_file_but_tests_and_vectors(tmp_path: Path) -> None:
     folders = ("keys", "protocol", "ledger", "node", "sim")
     source = copy_source(ROOT, tmp_path / "source")

@@ -59,8 +59,7 @@ def test_arbitrary_bytes_are_refused_or_are_the_only_form(raw: bytes) -> None:
     assert encode(value) == raw
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @given(st.lists(VALUES.map(encode) | st.binary(max_size=6)), st.integers(1, 40))
 @example([b"\x81\xa1a", b"\x01\x02"], 40)  # as one they are two values
 @example([b"\xca\x00\x00\x00\x00", b"\x01"], 40)

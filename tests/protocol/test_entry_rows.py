@@ -55,8 +55,7 @@ def runs(draw: st.DrawFn) -> list[bytes]:
     return rows
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @given(
     runs(),
     st.sampled_from([0, 1, 126, 255, 2**32 - 2, SEQ_MAX - 1, SEQ_MAX]),

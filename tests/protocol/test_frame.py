@@ -28,8 +28,7 @@ def test_runs_come_out_as_they_went_in(runs: tuple[Run, ...]) -> None:
         assert decode_frame(encode_frame(runs, compress=compress)) == runs
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @given(st.lists(st.tuples(RUNS, st.sampled_from(["comes", "is lost", "comes twice"])), max_size=12))
 def test_a_frame_that_builds_on_others_is_read_or_passed_over(sent: list[tuple[tuple[Run, ...], str]]) -> None:
     sender, receiver, whole = History(), History(), True

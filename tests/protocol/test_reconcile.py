@@ -83,8 +83,7 @@ INDEXES = st.lists(
 )
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @settings(max_examples=150)
 @given(INDEXES, st.integers(0, 400))
 def test_every_difference_is_learnt_by_the_side_that_lacks_it(
@@ -151,8 +150,7 @@ def test_equal_indexes_end_with_the_opening(count: int) -> None:
     assert reconcile(HeadIndex(heads), HeadIndex(reversed(heads))) == ({}, {}, 1)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(("count", "most"), [(100, 4), (1000, 4), (10_000, 5), (50_000, 6)])
 def test_one_difference_is_found_in_logarithmically_many_messages(count: int, most: int) -> None:
     ours = HeadIndex(head(number, 1) for number in range(count))

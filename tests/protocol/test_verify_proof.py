@@ -67,8 +67,7 @@ def test_sound_proof_is_shown_as_it_was_made(seed: int) -> None:
         assert check(case.proof, case.charter) == case.expected
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("at", range(len(DAMAGES)), ids=[f"{reason} {name}" for reason, name, _ in DAMAGES])
 def test_damage_is_refused_for_its_reason(at: int) -> None:
     reason, name, _ = DAMAGES[at]
@@ -83,8 +82,7 @@ def test_damage_is_refused_for_its_reason(at: int) -> None:
         assert check(case.proof, case.charter) == {"verdict": "refused", "reason": reason}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_random_damage_says_what_the_generator_says() -> None:
     for case in cases(seed=3, count=400):
         answer = check(case.proof, case.charter)
@@ -123,8 +121,7 @@ def test_every_changed_bit_is_refused(turn: int) -> None:
             assert answer["reason"] in ("page", "form"), (at, bit)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_every_changed_byte_of_the_payload_is_refused() -> None:
     """The page is bound to it again, so that what is inside is reached."""
     case, random, reasons = smallest(), Random(5), set[str]()
@@ -150,8 +147,7 @@ def test_every_truncation_is_refused() -> None:
 # -- nothing harms it --------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @given(st.binary(max_size=200), st.binary(max_size=200))
 def test_garbage_is_refused(proof: bytes, charter: bytes) -> None:
     assert check(proof, charter) == {"verdict": "refused", "reason": "charter"}
@@ -181,8 +177,7 @@ def hostile() -> dict[str, bytes]:
     }  # fmt: skip
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("name", hostile())
 def test_hostile_payload_costs_little_memory(name: str) -> None:
     proof = wrap(hostile()[name])

@@ -9,8 +9,7 @@ from tests.support.breaking_links import BreakingLink
 RATES = (300, 2400, 8000, 20_000, 10_000_000)  # bytes a second; the last one is cut without being slow
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("bytes_per_s", RATES)
 def test_every_connection_brings_records_and_the_first_one_the_alert(bytes_per_s: int) -> None:
     link = BreakingLink(600, bytes_per_s=bytes_per_s, break_after_bytes=18_000)
@@ -24,8 +23,7 @@ def test_every_connection_brings_records_and_the_first_one_the_alert(bytes_per_s
         assert link.missing <= max(0, missing - 50)  # a record has about 135 bytes that do not compress
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.sim
 def test_connections_make_progress_though_the_heads_of_all_logs_do_not_fit_into_one() -> None:
     link = BreakingLink(1, bytes_per_s=8000, break_after_bytes=18_000)
@@ -40,8 +38,7 @@ def test_connections_make_progress_though_the_heads_of_all_logs_do_not_fit_into_
     assert link.breaks < 40
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("bytes_per_s", [1200, 8000])
 def test_an_alert_overtakes_a_long_sync_behind_a_token_bucket(bytes_per_s: int) -> None:
     link = BreakingLink(3000, bytes_per_s=bytes_per_s, break_after_bytes=0)
@@ -51,8 +48,7 @@ def test_an_alert_overtakes_a_long_sync_behind_a_token_bucket(bytes_per_s: int) 
     assert link.missing > 1000
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_token_bucket_is_used_nearly_in_full() -> None:
     link = BreakingLink(3000, bytes_per_s=8000, break_after_bytes=0)
     link.connect()
@@ -81,8 +77,7 @@ def test_missing_entries_are_known_at_every_moment(records: int, break_after_byt
     assert link.breaks > 3
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.sim
 def test_a_link_recovers_if_a_lost_frame_is_acknowledged_together_with_a_later_one() -> None:
     """In this run, the frames that built on a lost one were passed over for ever."""

@@ -43,8 +43,7 @@ def deaf(monkeypatch: pytest.MonkeyPatch) -> None:
 # -- many seeds -------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_many_seeds_give_the_same_with_any_number_of_jobs_and_alone(capsys: pytest.CaptureFixture[str]) -> None:
     alone = {seed: run_case(draw(seed, 3, 3)) for seed in (4, 5, 6)}
     for jobs in (1, 3):
@@ -71,8 +70,7 @@ def hangs_at_2(case: Scenario) -> RunResult:
     return RunResult(case.seed, case.nodes, case.minutes)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_process_that_dies_or_raises_is_a_failure_that_names_its_seed() -> None:
     done = {item.case.seed: item for item in many([draw(seed, 2, 1) for seed in range(1, 6)], 2, 100, dies_at_2)}
     assert sorted(done) == [1, 2, 3, 4, 5]
@@ -81,16 +79,14 @@ def test_process_that_dies_or_raises_is_a_failure_that_names_its_seed() -> None:
     assert not any(done[seed].violations for seed in (1, 4, 5))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_process_that_hangs_is_ended_and_the_others_go_on() -> None:
     done = {item.case.seed: item for item in many([draw(seed, 2, 1) for seed in range(1, 5)], 2, 2, hangs_at_2)}
     assert [seed for seed in sorted(done) if done[seed].violations] == [2]
     assert "not done after 2 s" in done[2].failure
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_leaving_early_ends_the_processes() -> None:
     of_other_tests = set(active_children())
     running = many([draw(seed, 2, 1) for seed in range(3, 40)], 2, 100, hangs_at_2)
@@ -141,8 +137,7 @@ def test_failing_seeds_make_the_command_fail(
 # -- one seed ---------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_replay_line_plays_the_same_run(capsys: pytest.CaptureFixture[str]) -> None:
     changed = ["--set", "crash_every_s=60", "--set", "shape=ring", "--set", "twice=yes"]
     first = told(capsys, "--seed", "9", *SMALL, *changed)
@@ -162,8 +157,7 @@ def test_replay_line_says_only_what_the_seed_does_not_give() -> None:
     assert with_set(draw(7, 5, 7), ["loss_percent=77", f"twice={twice}"]) == other
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_failing_seed_tells_what_happened_and_how_to_see_it_again(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -188,8 +182,7 @@ def test_what_an_engine_raises_is_a_violation_with_its_place(monkeypatch: pytest
     assert "VIOLATION" in outcome.trace[-1]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_trace_ends_where_the_violation_was_seen(monkeypatch: pytest.MonkeyPatch) -> None:
     seen: list[int] = []
 
@@ -219,8 +212,7 @@ def test_notes_are_kept_up_to_a_bound_and_say_when_and_where() -> None:
 # -- shrinking --------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_shrinking_gives_a_smaller_case_that_fails_in_the_same_way(monkeypatch: pytest.MonkeyPatch) -> None:
     deaf(monkeypatch)
 
@@ -272,8 +264,7 @@ def test_shrink_option_prints_the_smallest_replay_line(
 # -- the picture, big worlds, arguments -------------------------------------------------------------
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_picture_is_a_png_and_looking_changes_nothing(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     image = pytest.importorskip("PIL.Image")
     path = tmp_path / "run.png"

@@ -22,7 +22,7 @@ def follow(path, ledger):
         return compute_digest(ledger, index)
 
 
-MARKS = {seed: [pytest.mark.ci] for seed in (6, 10, 12)}  # in 12, a fork's branch is displaced
+MARKS = {seed: [pytest.mark.medium] for seed in (6, 10, 12)}  # in 12, a fork's branch is displaced
 
 
 @pytest.mark.parametrize("seed", [pytest.param(seed, marks=MARKS.get(seed, ())) for seed in range(1, 13)])

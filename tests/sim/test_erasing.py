@@ -29,8 +29,7 @@ def test_no_disk_holds_what_was_erased_and_all_roots_are_equal() -> None:
     assert all(sum(world.faults[fault] for world in worlds) for fault in ("restore", "replace", "cut", "crash", "away"))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_node_that_takes_an_erased_text_in_again_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
     def forgetful(_self: Eraser, _ids: Iterable[EntryId], *_rest: object) -> set[int]:
         return set()

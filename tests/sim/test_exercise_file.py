@@ -323,8 +323,7 @@ def test_converter_keeps_descriptions_and_times_and_names_all_that_it_drops() ->
     ]  # fmt: skip
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_simulator_plays_the_records_and_cuts_of_a_case(tmp_path: Path) -> None:
     assert [(time_ms // MINUTE_MS, event.name) for time_ms, event in planned(CASE)] == [
         (5, "truck"), (6, "warn"), (17, "next"),

@@ -17,8 +17,7 @@ from tests.sim.hits.seeds import play_hits
 pytestmark = pytest.mark.sim
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_no_hit_is_missed_and_none_invented() -> None:
     runs = [play_hits(seed) for seed in range(1, 7)]
     assert [run.violations for run in runs] == [[]] * 6
@@ -26,8 +25,7 @@ def test_no_hit_is_missed_and_none_invented() -> None:
     assert wanted <= {x for run in runs for x in run.counts}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_seed_gives_the_same_world_again() -> None:
     assert play_hits(3) == play_hits(3)
 

@@ -22,22 +22,19 @@ EDITED: Final = Weather(
 )
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_every_node_shows_what_the_writers_meant() -> None:
     worlds = [play(seed, 5, 0, weather=EDITED, minutes=5) for seed in (1, 2)]
     assert [world.violations for world in worlds] == [[], []]
     assert all(sum(world.faults.get(event, 0) for world in worlds) for event in ("merged", "settled", "cut", "crash"))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_nodes_agree_on_lists_although_keys_are_revoked() -> None:
     assert play(3, 5, 0, weather=replace(EDITED, revoke_every_s=40), minutes=5).violations == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_node_that_takes_one_side_of_a_list_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Document, "merge", lambda _self, *_readers: None)
     monkeypatch.setattr(Document, "conflicts", lambda _self: {})

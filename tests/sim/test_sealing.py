@@ -39,8 +39,7 @@ def violations(seeds: Iterable[int], weather: Weather = SEALED) -> str:
     return ""
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_sealing_without_a_fault_finds_nothing() -> None:
     assert violations((1, 4)) == ""
 
@@ -52,8 +51,7 @@ def test_lists_that_race_end_alike_everywhere() -> None:
     assert result.faults["crossed changes"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_whoever_read_again_for_a_while_is_no_outsider() -> None:
     """The council cut off a root key by whose word somebody had left, and then that decision became void."""
     assert run_case(with_set(draw(5019, 8, 5), ["sealed_every_s=8"])).violations == []
@@ -81,8 +79,7 @@ def test_who_has_heard_less_than_a_writer_brings_nobody_back() -> None:
     assert not before.has_all_of(heard(giver), {}), "a root key's entries come to everybody, void or not"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_outsiders_key_that_is_used_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
     honest = key_repair._plan_repair
 
@@ -94,8 +91,7 @@ def test_outsiders_key_that_is_used_is_found(monkeypatch: pytest.MonkeyPatch) ->
     assert "who was none of its readers" in found
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_boxes_that_are_wrong_are_found(monkeypatch: pytest.MonkeyPatch) -> None:
     def careless(secret: Secret, giver: PublicKey, key: PublicKey) -> bytes | None:
         return bytes(80) if key[0] < 64 else seal_to(secret, giver, key)
@@ -104,8 +100,7 @@ def test_boxes_that_are_wrong_are_found(monkeypatch: pytest.MonkeyPatch) -> None
     assert "invariant 9" in violations(range(1, 9))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_unit_that_is_open_to_other_agencies_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
     own = people._list_grantees
 
@@ -118,8 +113,7 @@ def test_unit_that_is_open_to_other_agencies_is_found(monkeypatch: pytest.Monkey
     assert "other readers of compartment" in violations(SEEDS)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_void_removals_that_count_are_found(monkeypatch: pytest.MonkeyPatch) -> None:
     honest = Catalogue.with_rows
 
@@ -130,8 +124,7 @@ def test_void_removals_that_count_are_found(monkeypatch: pytest.MonkeyPatch) -> 
     assert "invariant 9" in violations(range(14, 50))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_keys_that_are_passed_on_by_who_has_not_heard_are_found(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(goods, "is_known", lambda held, made: True)
     monkeypatch.setattr(key_repair, "is_known", lambda held, made: True)

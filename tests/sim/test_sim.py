@@ -33,8 +33,7 @@ def run_command(seed: int, hash_seed: str) -> dict[str, object]:
     return found
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_same_seed_gives_the_same_digest_in_any_process() -> None:
     first, second = run_command(5, "1"), run_command(5, "2")
     assert first["digest"] == second["digest"]
@@ -43,8 +42,7 @@ def test_same_seed_gives_the_same_digest_in_any_process() -> None:
     assert run_command(6, "1")["digest"] != first["digest"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("seed", [*range(1, 3), *range(4, 13)])
 def test_nothing_that_must_hold_is_broken(seed: int) -> None:
     outcome = play(seed, 6, 0, minutes=6)
@@ -52,8 +50,7 @@ def test_nothing_that_must_hold_is_broken(seed: int) -> None:
     assert outcome.entries > 20
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_roughest_weather_is_survived() -> None:
     outcome = play(1, 5, 0, weather=ROUGH, minutes=30)
     assert outcome.violations == []
@@ -61,8 +58,7 @@ def test_roughest_weather_is_survived() -> None:
     assert outcome.forks == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("seed", range(3))
 def test_officer_key_used_on_two_machines_is_a_fork_that_all_know(seed: int) -> None:
     world = World(seed, 4, Weather(write_every_s=20, twice=True))

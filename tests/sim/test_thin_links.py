@@ -28,8 +28,7 @@ def write(world: World, machine: Machine) -> None:
     wait(world, lambda: machine.ledger.entries > entries)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_what_is_written_during_a_first_sync_is_there_within_seconds() -> None:
     """It once waited for all that had been asked for before it: a minute here, five with more."""
     world = World(5, 2, THIN)
@@ -52,8 +51,7 @@ def test_what_is_written_during_a_first_sync_is_there_within_seconds() -> None:
     assert (world.now_ns - began_ns) // SECOND > 60
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_node_knows_how_long_the_rest_takes_and_that_it_lacks_it_while_the_link_is_dark() -> None:
     world = World(5, 2, THIN)
     here, there = world.machines

@@ -119,7 +119,7 @@ def open_window(address: str, name: str, folder: Path) -> Iterator[Officer]:
     browser = Browser(launcher, log.parent)
     browser.open(address)
     try:
-        until(lambda: "ws://" in log.read_text(), 120, "the browser listens")
+        until(lambda: "ws://" in log.read_text(), "the browser listens")
         endpoint = re.search(r"ws://\S+", log.read_text())[0] + ("/session" if name == "firefox" else "")
         command = ["node", ROOT / "tests/browser/driver.mjs", endpoint, protocol]
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as driver:

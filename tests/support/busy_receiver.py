@@ -44,7 +44,11 @@ class BusyReceiver:
     def receive(self) -> None:
         """Start both nodes, and return when the records are durable at the receiver."""
         self.cluster.start([self.sender], linked=False)
-        until(lambda: number(self.sender, "projected") >= number(self.sender, "arrived"), WAIT_S, "the sender's index")
+        until(
+            lambda: number(self.sender, "projected") >= number(self.sender, "arrived"),
+            "the sender's index",
+            wait_s=WAIT_S,
+        )
         self.cluster.start([self.receiver], linked=False)
         self.wait_for_entries()
 
@@ -60,7 +64,9 @@ class BusyReceiver:
         self._ordering = Thread(target=request, args=(self.sender.home.socket_path, run_request(run)))
         self._ordering.start()  # its answer waits for the wipe
         with closing(open_lmdb(self.sender.home.store_path, readonly=True)) as storage:
-            until(lambda: load(storage).heads.get(signer.public).size == run.end, WAIT_S, "the order", poll_s=0.005)
+            until(
+                lambda: load(storage).heads.get(signer.public).size == run.end, "the order", wait_s=WAIT_S, poll_s=0.005
+            )
 
     def revoke(self) -> None:
         root = seeded("test", "mia")
@@ -72,7 +78,7 @@ class BusyReceiver:
 
     def wait_for_entries(self) -> None:
         with holding(self.receiver, number(self.sender, "arrived")) as holds:
-            until(holds, WAIT_S, "the entries", poll_s=0.005)
+            until(holds, "the entries", wait_s=WAIT_S, poll_s=0.005)
 
     def settle(self) -> None:
         """Wait until both nodes hold the same and have indexed it, and no order waits for its answer."""
@@ -80,4 +86,4 @@ class BusyReceiver:
             self._ordering.join()
         self._pair.settle()
         for node in self.cluster.nodes:
-            until(lambda node=node: number(node, "projected") >= number(node, "arrived"), WAIT_S, "the index")
+            until(lambda node=node: number(node, "projected") >= number(node, "arrived"), "the index", wait_s=WAIT_S)

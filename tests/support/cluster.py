@@ -256,7 +256,7 @@ class Cluster:
             self.ready(node)
         if linked:
             running = [node for node in self.nodes if node.process is not None and node.process.poll() is None]
-            until(lambda: all(node.status()["peers"] == len(running) - 1 for node in running), 40, "links")
+            until(lambda: all(node.status()["peers"] == len(running) - 1 for node in running), "links")
 
     def ready(self, node: Node) -> None:
         """Wait until the node answers."""
@@ -270,7 +270,7 @@ class Cluster:
                 return False
             return True
 
-        until(answers, 40, f"{node.name} serves")
+        until(answers, f"{node.name} serves")
 
     def converged(self) -> bool:
         """Whether all nodes have one root now."""
@@ -287,9 +287,9 @@ def peer_pid(stream: socket.socket) -> int:
     return int(struct.unpack("3i", stream.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, struct.calcsize("3i")))[0])
 
 
-def until(true: Callable[[], bool], wait_s: float, what: str, poll_s: float = 0.02) -> float:
-    """Wait until `true()`; returns how long it took, seconds; fails after `wait_s`, but not within HANGS_S."""
-    start, wait_s = time.perf_counter(), max(wait_s, HANGS_S)
+def until(true: Callable[[], bool], what: str, *, wait_s: float = HANGS_S, poll_s: float = 0.02) -> float:
+    """Wait until `true()`, and return how many seconds that took. Fail after `wait_s`."""
+    start = time.perf_counter()
     while not true():
         if time.perf_counter() - start > wait_s:
             raise AssertionError(f"waited {wait_s} s in vain for: {what}")

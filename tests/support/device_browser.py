@@ -37,7 +37,7 @@ def device_browser(kind: str, address: str, authority: Path, folder: Path) -> It
         subprocess.Popen(command, env=environment, stdout=errors, stderr=errors, start_new_session=True) as browser,
     ):
         try:
-            until(lambda: "ws://" in log.read_text(), 120, "the browser listens")
+            until(lambda: "ws://" in log.read_text(), "the browser listens")
             endpoint = re.search(r"ws://\S+", log.read_text())[0]
             way = [f"{endpoint}/session", "webDriverBiDi"] if kind == "firefox" else [endpoint, "cdp"]
             driving = ["node", ROOT / "tests/browser/driver.mjs", *way]

@@ -84,12 +84,12 @@ class HitNetwork:
 
     def start(self, *names: str) -> None:
         self.cluster.start([self.nodes[name] for name in names], linked=False)
-        until(lambda: all(self.nodes[name].status()["peers"] for name in names), 40, "links")
+        until(lambda: all(self.nodes[name].status()["peers"] for name in names), "links")
 
     def settle(self) -> None:
         """Wait until the running nodes hold the same."""
         running = [node for node in self.nodes.values() if node.process is not None and node.process.poll() is None]
-        until(lambda: len({str(node.status()["root"]) for node in running}) == 1, 30, "one root", 0.1)
+        until(lambda: len({str(node.status()["root"]) for node in running}) == 1, "one root", poll_s=0.1)
 
     def run(self, at: str, by: str, *words: object) -> tuple[int, str]:
         """Exit status and all that is printed, of a command at a node with somebody's key."""

@@ -42,7 +42,7 @@ class InvitingAdmin:
     def certify(self) -> Card:
         """Wait for the card that comes with the last code, and certify it."""
         with open_node(self._home) as node:
-            until(lambda: bool(send(node, VisitRequest(secret=self._secret))["brought"]), 60, "a card has come")
+            until(lambda: bool(send(node, VisitRequest(secret=self._secret))["brought"]), "a card has come")
             card = decode_card_file(send(node, VisitRequest(secret=self._secret))["brought"][0]["file"])
             root = seeded("test", card.agency)
             body = encode_act(certificate(card, KeyOwner(root.public, "agency", card.agency, card.agency, "")))

@@ -47,7 +47,7 @@ class Sites:
                 ip("-n", name, "addr", "add", f"{address}/24", "dev", end)
                 ip("-n", name, "link", "set", end, "up")
             shown = ("-n", self.names[site], "link", "show", "eth0")
-            until(lambda shown=shown: "state UP" in ip(*shown), HANGS_S, "the cable is noticed", poll_s=0.1)
+            until(lambda shown=shown: "state UP" in ip(*shown), "the cable is noticed", poll_s=0.1)
         ip("-n", self.names["office"], "route", "add", "default", "via", ROUTER)
         ip("netns", "exec", router, "sh", "-c", "echo 1 >/proc/sys/net/ipv4/ip_forward")
         ip("netns", "exec", router, "nft", _NAT)
@@ -83,12 +83,12 @@ class Sites:
     def wait_for(self, output: str, text: str) -> str:
         """Return the content of a file in the folder once it holds `text`."""
         file = self.folder / output
-        until(lambda: file.exists() and text in file.read_text(), HANGS_S, f"{text} in {file}", poll_s=0.1)
+        until(lambda: file.exists() and text in file.read_text(), f"{text} in {file}", poll_s=0.1)
         return file.read_text()
 
     def wait_for_port(self, site: str, port: int) -> None:
         listing = ("netns", "exec", self.names[site], "ss", "-Hltn", f"sport = {port}")
-        until(lambda: bool(ip(*listing)), HANGS_S, f"port {port} at {site}", poll_s=0.1)
+        until(lambda: bool(ip(*listing)), f"port {port} at {site}", poll_s=0.1)
 
 
 @contextmanager

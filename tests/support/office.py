@@ -76,13 +76,13 @@ class Office:
 
     def both(self, what: str) -> None:
         """Wait until both nodes hold the entry and have it in their index."""
-        until(lambda: all(self.run(at, "show", what)[0] == 0 for at in (0, 1)), 20, f"both hold {what[:10]}")
-        until(self.cluster.converged, 20, "both hold the same")
+        until(lambda: all(self.run(at, "show", what)[0] == 0 for at in (0, 1)), f"both hold {what[:10]}")
+        until(self.cluster.converged, "both hold the same")
 
     def settled(self) -> None:
         """Wait until every node holds and has indexed everything. A search does not wait for a long backlog."""
-        until(self.cluster.converged, 60, "all hold the same")
-        until(lambda: all(map(self._is_indexed, range(len(self.nodes)))), 60, "the indexes follow")
+        until(self.cluster.converged, "all hold the same")
+        until(lambda: all(map(self._is_indexed, range(len(self.nodes)))), "the indexes follow")
 
     def _is_indexed(self, at: int) -> bool:
         status = self.json(at, "status")
@@ -92,13 +92,13 @@ class Office:
     def apart(self) -> Iterator[None]:
         """While the two nodes have no link."""
         self.ok(0, "offline")
-        until(lambda: self.nodes[1].status()["peers"] == 0, 20, "apart")
+        until(lambda: self.nodes[1].status()["peers"] == 0, "apart")
         try:
             yield
         finally:
             self.ok(0, "online")
-            until(lambda: all(node.status()["peers"] == 1 for node in self.nodes), 30, "together")
-            until(self.cluster.converged, 20, "both hold the same")
+            until(lambda: all(node.status()["peers"] == 1 for node in self.nodes), "together")
+            until(self.cluster.converged, "both hold the same")
 
 
 SEIZURE = (

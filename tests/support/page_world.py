@@ -121,7 +121,7 @@ class Units:
             self.write(
                 officer, "op", "add", "--kind=search", "--from=+1h", "--to=+8h", "--at=38.41,67.96", "--radius=2000"
             )
-        until(lambda: self.nodes["karimov"].ask("record", prefix=question) is not None, 30, "the question")
+        until(lambda: self.nodes["karimov"].ask("record", prefix=question) is not None, "the question")
         self.write("karimov", "reply", question, "Yes: detained in 2024, case 2-114.")
 
 
@@ -140,7 +140,7 @@ def stop_node(home: Home) -> None:
     with socket.socket(socket.AF_UNIX) as stream, socket_address(home.socket_path) as address:
         if stream.connect_ex(address) == 0:
             os.kill(peer_pid(stream), signal.SIGTERM)
-    until(lambda: not is_alive(home), 60, "the node has stopped")
+    until(lambda: not is_alive(home), "the node has stopped")
 
 
 @dataclass

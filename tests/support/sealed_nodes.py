@@ -12,8 +12,8 @@ INTEL = ("add", "intel", "report_no=7", "reporting_unit=unit-0", "source_grade=B
 def write(office: Office, text: str, *more: str, by: int = 0) -> str:
     """The id of a report with this text that both nodes hold."""
     found = office.write(0, *INTEL, f"narrative={text} manba aytdi", *more, by=by)
-    until(office.cluster.converged, 20, "both hold it")
-    until(lambda: all(has_indexed(node) for node in office.nodes), 60, "the indexes follow")
+    until(office.cluster.converged, "both hold it")
+    until(lambda: all(has_indexed(node) for node in office.nodes), "the indexes follow")
     return found
 
 

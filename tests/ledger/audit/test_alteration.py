@@ -71,8 +71,7 @@ def altered_store(
     return storage
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("change", [change_body, change_date, garble])
 def test_whichever_entry_is_altered_that_comes_first_and_nobody_is_blamed(
     change: Callable[[bytes], bytes], monkeypatch: pytest.MonkeyPatch
@@ -147,8 +146,7 @@ def test_altered_id_accuses_nobody_of_a_fork_when_copies_are_compared() -> None:
     assert found.faults == ()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("rehash", [False, True])
 def test_altered_row_hides_only_a_fork_that_comes_after_it_in_its_own_log(rehash: bool) -> None:
     world, other = sound_world(), sound_world()

@@ -66,8 +66,7 @@ def kinds(report: Report) -> set[str]:
     return {note.kind for note in report.notes}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(("case", "expected"), CASES, ids=IDS)
 def test_home_with_what_fell_is_sound_and_has_the_ledgers_root(
     case: Callable[[], list[Chain]], expected: set[str]

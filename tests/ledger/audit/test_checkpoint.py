@@ -384,8 +384,7 @@ def counted(world: World) -> bytes:
     return expected_root(world, {"aziza": 141, "bobur": 100})
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_eventful_ledger_is_sound() -> None:
     world = eventful()
     report = audit_bundle(BytesIO(bundle(world)), CHARTER)
@@ -543,8 +542,7 @@ class Stopped(Exception):  # noqa: N818
     pass
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("after", [1, 3, 5])
 @pytest.mark.parametrize("in_store", [False, True])
 def test_audit_that_was_interrupted_goes_on_to_the_same_report(after: int, in_store: bool) -> None:

@@ -96,8 +96,7 @@ def lost(report: Report) -> list[tuple[int | None, str]]:
     return [(fault.seq, fault.found) for fault in report.faults if fault.kind == "format"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_any_bit_of_a_block_loses_just_its_entries_and_each_is_named(home: Home) -> None:
     first = sorted(home.blocks)[1]
     beyond = home.blocks[first]
@@ -125,8 +124,7 @@ def test_blocks_at_the_ends_of_a_log_are_lost_up_to_where_it_ends(home: Home, da
     ]  # fmt: skip
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_any_bit_of_a_row_that_is_in_no_block_loses_just_that_entry(home: Home) -> None:
     seq = HELD - 3
     for damaged in flips(home.table(b"rows-new")[PLACE.pack(AZIZA, seq)], seed=2, count=6):
@@ -137,8 +135,7 @@ def test_any_bit_of_a_row_that_is_in_no_block_loses_just_that_entry(home: Home) 
         assert report.entries == ENTRIES - 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_rows_in_no_block_are_read_though_the_block_before_them_is_damaged(home: Home) -> None:
     last = max(home.blocks)
     for damaged in flips(home.block(last), seed=3, count=6):

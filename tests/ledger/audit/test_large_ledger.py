@@ -78,7 +78,7 @@ def attest(world: World, officers: list[str], nodes: list[str], rng: random.Rand
 
 @pytest.mark.parametrize(
     "entries",
-    [pytest.param(4000, marks=(pytest.mark.slow, pytest.mark.ci)), pytest.param(100_000, marks=pytest.mark.slow)],
+    [pytest.param(4000, marks=pytest.mark.medium), pytest.param(100_000, marks=pytest.mark.slow)],
 )
 def test_large_sound_ledger_has_no_fault(entries: int) -> None:
     world = large_world(entries, seed=7)

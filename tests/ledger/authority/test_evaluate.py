@@ -74,8 +74,7 @@ def counts(found: Authority, act: HeldAct) -> bool:
     return standing is not None and standing.counts(act.seq)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @given(st.integers(2, 4), st.integers(1, 4), draws, st.randoms(use_true_random=False))
 @settings(max_examples=300)
 def test_both_readings_agree_on_any_acts_in_any_order(
@@ -92,8 +91,7 @@ def test_both_readings_agree_on_any_acts_in_any_order(
         assert told_by_auditor(charter, shuffled) == expected
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @given(st.integers(2, 4), st.integers(1, 4), draws, staff, st.randoms(use_true_random=False))
 @settings(max_examples=400)
 def test_acts_that_do_not_count_decide_nothing_whoever_holds_them(
@@ -110,8 +108,7 @@ def test_acts_that_do_not_count_decide_nothing_whoever_holds_them(
     assert told_by_auditor(charter, left) == told_by_auditor(charter, acts) == told_by_rule(charter, acts)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @given(st.integers(2, 4), st.integers(1, 4), draws, draws, st.randoms(use_true_random=False))
 @settings(max_examples=200)
 def test_reading_more_acts_on_top_of_some_is_reading_all(

@@ -146,8 +146,7 @@ def check(world: World) -> None:
             assert able >= scope.people, "somebody should read and does not"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("seed", range(6))
 def test_whoever_should_read_reads_and_nobody_else(seed: int) -> None:
     check(play(seed))

@@ -193,8 +193,7 @@ def told(script: Script, rng: Random) -> Ledger:
     return ledger
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("seed", range(40))
 def test_in_whatever_order_entries_come_there_is_one_ledger(seed: int) -> None:
     """Void entries are held here and not there: a node takes in none that it knows to be void."""

@@ -184,8 +184,7 @@ def copy_of(source: Ledger, state: State) -> Ledger:
     return ledger
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @settings(max_examples=8, deadline=None)
 @given(st.integers(0, 2**32))
 def test_copy_shows_what_the_node_showed_when_it_attested(seed: int) -> None:

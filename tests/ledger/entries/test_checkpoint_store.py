@@ -60,8 +60,7 @@ def record(number: int) -> tuple[str, bytes]:
     return "record", encode_record("intel", {"n": number})
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @given(st.lists(st.sampled_from(["officer", "other", "attest", "full", "revoke"]), max_size=14))
 def test_each_state_attested_has_its_root_for_ever(steps: list[str]) -> None:
     ledger = ledger_with_people()

@@ -33,8 +33,7 @@ def ids(log: int, first: int, end: int) -> list[EntryId | None]:
     return [EntryId(sha256(b"%d/%d" % (log, seq)).digest()) if seq >= 0 else None for seq in range(first, end)]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @given(steps=STEPS, asked=st.lists(ASKED, max_size=8))
 def test_recent_rows_are_those_of_the_log(
     steps: list[tuple[int, int, int, bool]], asked: list[tuple[int, int, int, int]]

@@ -79,8 +79,7 @@ def expected(branches: list[str], cutoff: Entry | None) -> int:
     return size - 1 if cutoff == spoilt[7] and "spoilt" in branches and size == 8 else size
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @settings(max_examples=150, deadline=None)
 @given(branches=st.sets(st.sampled_from(sorted(BRANCHES))), cutoff=st.sampled_from(CUTOFFS), seed=st.integers(0, 10**9))
 def test_revoked_log_counts_up_to_its_cutoff_in_any_order(branches: set[str], cutoff: Entry | None, seed: int) -> None:

@@ -118,8 +118,7 @@ def make_pairs(random: Random) -> list[tuple[str, str]]:
     return pairs
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("seed", range(3))
 def test_nearly_all_hit_the_rest_are_refused_and_no_two_people_hit(seed: int) -> None:
     outcomes, missed, owners = Counter[str](), [], defaultdict[str, set[tuple[str, str]]](set)

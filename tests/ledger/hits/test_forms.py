@@ -140,8 +140,7 @@ def test_a_target_that_an_earlier_version_kept_still_matches_its_text(text: str,
     assert (list_compared(Selector(text, (form,))) is not None) == is_right
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @given(st.text("KarimovОлимuly ‘-.:+()0189O№/", max_size=40) | st.text(max_size=40))
 def test_any_text_is_refused_or_has_the_forms_of_its_own_text(text: str) -> None:
     for typed in (text, f"Karimov {text} 1985"):
@@ -167,8 +166,7 @@ def test_a_record_names_what_its_fields_say_and_no_source_or_witness() -> None:
     assert read_record("seizure", {"suspects": ["Aliyev", "Aliyev Bek 1990"]}).unread == ["Aliyev"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_the_forms_of_version_1_are_never_lost() -> None:
     lines = (ROOT / "tests/support/names_spelled.txt").read_text().splitlines()
     words = [word for line in lines[:120] if line[:1] != "#" for word in line.split() if word[:2].isalpha()]

@@ -30,8 +30,7 @@ def test_a_full_selector_keeps_its_forms_and_gets_a_further_one() -> None:
     assert batch_selectors([first, further, read_selector("01A777BC")], of_record=True)[0] == (first, further)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_no_form_of_the_released_program_is_lost(tmp_path: Path) -> None:
     people = make_people(500, 2)
     names = [text for person in people for text in (" ".join(person[:3]), person.spelt("icao_doc_9303"))]

@@ -223,8 +223,7 @@ def test_an_officer_is_stopped_at_the_measure_until_the_next_day() -> None:
     assert desks.standing("mia-a", more).progress == {"mia": Progress.DONE}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_the_others_stop_a_desk_that_has_taken_its_own_measure_away() -> None:
     desks = Desks(agencies=["mia", "scc"])
     desks.measure["mia"] = 10**7
@@ -245,8 +244,7 @@ def test_the_others_stop_a_desk_that_has_taken_its_own_measure_away() -> None:
     assert calls(desks, "mia-a", beyond) == [("scc", (TRUCK,))]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_an_agency_that_joins_with_much_is_given_500_code_names_a_day() -> None:
     desks = Desks(agencies=["mia", "scc"])
     for at in range(3):

@@ -156,8 +156,7 @@ def histories(draw: st.DrawFn, most: int = 14) -> list[Operation]:
 # -- laws ---------------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @given(histories(), st.randoms(use_true_random=False))
 def test_any_order_any_repetition_gives_the_same_bytes(made: list[Operation], rng: Random) -> None:
     document = fold(RECORD, made)
@@ -168,8 +167,7 @@ def test_any_order_any_repetition_gives_the_same_bytes(made: list[Operation], rn
         assert fold(RECORD, again).to_bytes() == document.to_bytes()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @given(histories(), st.randoms(use_true_random=False))
 def test_any_part_in_any_order_gives_what_its_operations_say(made: list[Operation], rng: Random) -> None:
     """Those left out are void, disputed or not here: which of these, and what names them, makes no difference."""
@@ -183,8 +181,7 @@ def test_any_part_in_any_order_gives_what_its_operations_say(made: list[Operatio
     assert fold(RECORD, mixed).to_bytes() == document.to_bytes()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @given(histories(), st.randoms(use_true_random=False))
 def test_operations_taken_in_one_by_one_give_what_fold_gives(made: list[Operation], rng: Random) -> None:
     document = Document.created(RECORD)
@@ -216,8 +213,7 @@ def test_correction_of_what_a_thief_wrote_stays_where_that_never_came() -> None:
         assert document.live([FIELD + "amount"]) == [correction.id]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_long_chain_is_folded_in_one_go() -> None:
     chain: list[Operation] = []
     for number in range(20_000):
@@ -310,8 +306,7 @@ def test_link_written_with_spaces_or_capitals_is_the_same_link() -> None:
     assert f"related:{TARGETS[1]}" in document.members(LINK)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @given(histories())
 def test_nothing_of_another_agency_changes_a_field_until_it_is_accepted(made: list[Operation]) -> None:
     own = [one for one in made if one.agency == "mia"]
@@ -361,8 +356,7 @@ fields_ = st.dictionaries(
 steps_ = st.sampled_from(["amend", "tag", "link", "attach", "retract", "accept", "decline", "comment", "later"])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @given(fields_, st.lists(st.tuples(steps_, fields_, st.sampled_from(AGENCIES)), max_size=6))
 def test_nonsense_changes_something_or_nothing_and_never_fails(
     first: dict[str, Value], more: list[tuple[str, dict[str, Value], str]]
@@ -426,8 +420,7 @@ def test_what_one_agency_keeps_standing_is_bounded_and_leaves_others_their_room(
     assert again.sizes["scc"] == 0
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @given(histories())
 def test_sizes_follow_from_the_state(made: list[Operation]) -> None:
     document = fold(RECORD, made)

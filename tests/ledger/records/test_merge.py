@@ -206,8 +206,7 @@ ANY_VALUE = st.recursive(
 )
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @seed(3)
 @settings(max_examples=100, deadline=None)
 @given(st.lists(st.tuples(ANY_VALUE, ANY_VALUE, st.integers(0, 63)), min_size=3, max_size=6))
@@ -233,8 +232,7 @@ def test_no_step_is_read_unless_a_list_or_map_has_different_values() -> None:
     history.document().merge(lambda _op: pytest.fail("a step was read"))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_history_that_crosses_at_every_step_takes_linear_time() -> None:
     def crossing(rounds: int) -> History:
         history = History(suspects=["S"])

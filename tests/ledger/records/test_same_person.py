@@ -7,8 +7,7 @@ from tests.support.persons import town
 __all__ = ["town"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_agency_takes_back_its_denial_or_its_tie_with_one_command(town):
     ours, theirs = (town.person(name) for name in town.names(2))
 

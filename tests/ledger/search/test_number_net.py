@@ -29,8 +29,7 @@ def compare(target, words, text=""):
     return WantedList([WantedAlert("a", [target] if target else [], [text])]).compare(read_sought(words))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_at_most_two_pairs_in_a_thousand_miss():
     draw = Random(2)
     numbers = [make_number(draw) for _ in range(COUNT)]
@@ -38,8 +37,7 @@ def test_at_most_two_pairs_in_a_thousand_miss():
     assert len(misses) <= 2 * COUNT // 1000
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_net_alone_raises_at_most_two_alarms_in_a_thousand_unrelated_look_ups():
     draw = Random(3)
     alerts = WantedList(make_alert(draw, make_number(draw), str(index)) for index in range(200))

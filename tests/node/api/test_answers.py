@@ -308,13 +308,12 @@ def ledger(tmp_path: Path) -> Iterator[BusyLedger]:
         busy.network.cluster.stop()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_every_answer_is_of_its_declared_type(ledger: BusyLedger) -> None:
     checker, daemon, officer = AnswerChecker(), ledger.network.nodes[HOME], seeded("Umarov")
     with open_node(daemon.home) as node:
         checker.send(node, checkpoints.AttestRequest())
-        until(lambda: send(node, checkpoints.CheckpointRequest()) is not None, 30, "a checkpoint")
+        until(lambda: send(node, checkpoints.CheckpointRequest()) is not None, "a checkpoint")
         ledger.checkpoint = send(node, checkpoints.CheckpointRequest())["id"]
         checker.read_everything(node, ledger)
 
@@ -349,7 +348,7 @@ def test_every_answer_is_of_its_declared_type(ledger: BusyLedger) -> None:
             checker.send(node, ledger.submit_request("Nazarova", "record", body)[0])
             return first_match.done()
 
-        until(write_until_matched, 30, "a match", poll_s=0.3)
+        until(write_until_matched, "a match", poll_s=0.3)
         checker.check(watch, first_match.result())
         checker.send(node, operating.ReindexRequest())
     assert daemon.stop() == 0

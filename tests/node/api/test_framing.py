@@ -22,8 +22,7 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     made.stop()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_request_may_name_more_records_than_a_peer_may(cluster: Cluster) -> None:
     """`as-of ... stats` asks for the marks of all seizures."""
     ids: Any = [number.to_bytes(32) for number in range(ITEMS_MAX + 1)]
@@ -36,14 +35,13 @@ def test_request_that_is_too_large_is_refused_with_its_cause(cluster: Cluster) -
         cluster.nodes[0].ask("marks", records=[bytes(32)] * 130_000)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_record_nested_to_the_limit_is_shown(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> None:
     node, nested = cluster.nodes[0], "innermost"
     for _ in range(DEPTH_MAX - 2):
         nested = [nested]  # type: ignore[assignment]
     [record] = cluster.write_ids(node, cluster.officers[0], [encode_record("case", {"title": "Chuqur", "x": nested})])
-    until(lambda: node.status()["records"] == 1, 60, "it is indexed")
+    until(lambda: node.status()["records"] == 1, "it is indexed")
     for words in (["find", "chuqur"], ["show", record.hex()], ["history", record.hex()], ["log"]):
         for form in ([], ["--json"]):
             assert main(["--home", str(node.home.path), *words, *form]) == 0

@@ -115,8 +115,7 @@ def test_the_strict_check_of_answers_finds_each_kind_of_error() -> None:
         assert len(type_errors([wrong], list[IndexLag])) == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_misspelt_key_of_any_answer_fails_mypy(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     lines = []
     for number, cls in enumerate(answer_classes()):

@@ -279,8 +279,7 @@ class KeyHolder(Listener):
         return b""
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_passphrase_is_asked_for_a_list_but_not_for_entries_that_the_node_can_read(records):
     def asks_for_passphrase(op, **fields):
         session, person = UMAROV.start_session(), KeyHolder(answer=True)

@@ -48,8 +48,7 @@ def run_suggested(town, refusal, by):
     return town.ok(f"{shlex.join(words)} --yes", by)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_revoke_refuses_and_prints_a_command_that_signs_at_once_with_a_warning(town, records):
     before = count_acts(town)
     status, _out, refusal = town.run(f"{REVOKE} --yes", "mia")
@@ -63,8 +62,7 @@ def test_revoke_refuses_and_prints_a_command_that_signs_at_once_with_a_warning(t
 
 
 @pytest.mark.parametrize("line", [f"{REVOKE} --all --yes", "stolen Saidov --yes"])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_no_peer_can_block_an_explicit_revocation(town, records, line):
     said = town.ok(line, "mia")
     assert UNSEEN in said
@@ -79,8 +77,7 @@ def test_a_person_may_choose_to_go_on(town, records):
     assert "void permanently" in questions[0]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_the_report_of_a_loss_warns_too(town, records):
     assert UNSEEN in town.ok("stolen Saidov")
 
@@ -91,30 +88,26 @@ def test_revoke_waits_for_the_log_and_keeps_what_arrives(town, records, monkeypa
     assert town.json(f"{REVOKE} --yes", "mia")["last"] == records[-1]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_the_wait_ends(town, records, monkeypatch):
     monkeypatch.setattr(cutoffs, "fetch_holdings", lambda home: KnownHoldings(load_holdings(home), may_arrive=True))
     monkeypatch.setattr(cutoffs, "WAIT_S", 0)
     assert town.run(f"{REVOKE} --yes", "mia")[0] == 9
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_entries_that_arrive_while_the_passphrase_is_typed_are_not_made_void(town, records, monkeypatch):
     save_holdings(open_home(Path("mia-hq")), [])
     monkeypatch.setattr(revocation, "unlock_certifier", lambda *_: town.carry("scc-hq", "mia-hq"))
     assert "later entries than were shown" in town.refused(f"{REVOKE} --yes", "mia")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_another_keys_missing_entries_delay_nothing(town, records):
     assert "Other nodes have" not in town.ok("revoke Yusupov --reason left --yes --allow void", "mia")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_cutoff_that_keeps_the_missing_entries_gets_no_warning(town, records):
     assert "become void too" not in town.ok(f"{REVOKE} --last 2:{records[-1]} --yes", "mia")
 
@@ -124,8 +117,7 @@ def test_entries_in_logs_that_were_not_compared_yet_may_be_anybodys(town):
     assert "catching up, and may lack entries of Saidov" in town.refused(f"{REVOKE} --yes", "mia")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_entries_that_a_checkpoint_attests_are_known_to_be_missing(town, records):
     save_holdings(open_home(Path("mia-hq")), [])
     attest(Path.cwd(), "scc-hq")
@@ -138,8 +130,7 @@ def test_entries_that_a_checkpoint_attests_are_known_to_be_missing(town, records
     assert UNSEEN in town.refused(f"{REVOKE} --yes", "mia")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_node_that_has_only_its_invitation_does_not_void_the_node_that_it_replaces(town):
     attest(Path.cwd(), "mia-hq")
     town.ok("invite -o new.inv")
@@ -173,8 +164,7 @@ def test_erase_only_warns(town, records):
     assert "has not received everything" in town.ok(f"erase {records[0]} --reason expired --yes", "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_stopped_node_says_what_it_lacks_until_a_bundle_brings_it(town, records):
     status, _out, notes = town.run("find Lochin")
     assert status == 9
@@ -199,24 +189,21 @@ def test_a_stick_settles_a_total_that_a_revocation_has_made_unreachable(town):
     assert town.run("find Denov")[0] == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_revoked_node_is_no_longer_believed(town):
     expect(None, 500)
     town.ok("revoke scc-hq --all --reason stolen --yes", "scc")
     assert town.run("find Denov")[0] == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_node_that_is_restored_from_an_incomplete_copy_knows_what_it_lacks(town, records):
     town.run("copy copied")
     town.ok(f"restore copied --name mia-2 --agency mia --unit mia-hq {NODE} --yes", at="new")
     assert town.run("find Denov", at="new")[0] == 9
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_an_officer_who_was_made_an_admin_revokes_with_the_same_key_file(town):
     town.ok("certify Karimov --rank admin --yes", "mia")
     town.ok(f"certify {town.card('Nazarov', 'mia', 'mia-hq')}", "Karimov")

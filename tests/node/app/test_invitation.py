@@ -72,8 +72,7 @@ def order_erasures(town, name):
         town.ok(f"erase {record} --ground court --reason 'ruling on Rahimov' --yes", name)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_it_has_no_log_of_a_node(town):
     young = invite(town)
     person = town.json("add person 'names=Saidov Rustam' handling.tlp=AMBER", "Karimov")["ids"][0]
@@ -85,8 +84,7 @@ def test_it_has_no_log_of_a_node(town):
     assert any("192.0.2.9" in address for address in invite(town).addresses)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_an_admins_texts_are_withheld_and_the_log_ends_with_the_last_act(town, chief):
     order_erasures(town, "Chief")
     invitation = invite(town)
@@ -96,8 +94,7 @@ def test_an_admins_texts_are_withheld_and_the_log_ends_with_the_last_act(town, c
     assert b"Rahimov" not in join_bodies(invitation)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_bundle_for_the_newcomers_heads_brings_the_withheld_texts(town, chief):
     invite(town)
     town.ok(SETUP, at="post")
@@ -109,8 +106,7 @@ def test_a_bundle_for_the_newcomers_heads_brings_the_withheld_texts(town, chief)
     assert chief[:7] in town.ok("find Burgut", at="post")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_root_key_that_last_set_up_a_desk_and_a_team_can_sign_at_the_new_node(town):
     town.ok("desk --phone '+998 71 120 75 00' --yes", "mia")
     town.ok("team imt-4 mia scc --yes", "mia")
@@ -118,8 +114,7 @@ def test_a_root_key_that_last_set_up_a_desk_and_a_team_can_sign_at_the_new_node(
     assert "created and certified" in town.ok(SETUP, "mia", at="post")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_key_whose_last_entries_were_cut_is_told_to_use_a_code_and_signs_nothing(town):
     order_erasures(town, "mia")
     invite(town)
@@ -143,8 +138,7 @@ def test_logs_that_do_not_fit_are_refused_with_the_cause(town, monkeypatch):
     assert f"the longest is that of key {read_owner(Path('mia.key')).public.hex()[:12]}" in refusal
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_the_text_is_the_same_invitation(town, chief):
     invite(town)
     assert town.json("invite --text")["text"] == to_text(Path("new.inv").read_bytes())
@@ -156,8 +150,7 @@ def test_preview_of_a_revocation_says_that_it_lacks_the_withheld_texts(town, chi
     assert "are not shown above" in town.ok("revoke Chief --all --reason stolen --yes", "mia", "post")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_change_of_staff_adds_little_more_than_its_key_and_signatures(town):
     size_before = len(invite(town).bundle)
     for name in ("Nazarov", "Sobirov", "Ergashev"):

@@ -28,8 +28,7 @@ def make_reading(command, why, count=1):
     return Consultation(tuple(number.to_bytes(32, "big") for number in range(count)), command, None, "root", why)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_bundle_names_one_record_and_may_have_held_all_but_the_later_ones(town):
     oldest, latest = add_marked(town, "01A111AA"), add_marked(town, "01A222AA")
     marked_afterwards = town.json("add vehicle plate=01A333AA", "Karimov")["ids"][0]
@@ -46,8 +45,7 @@ def test_bundle_names_one_record_and_may_have_held_all_but_the_later_ones(town):
     assert "may have held" not in town.ok("consultations --about 01A444AA --why inquiry")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_repeated_backups_share_a_row_except_for_a_program(town):
     record = add_marked(town, "01A111AA")
     for night in range(3):
@@ -86,8 +84,7 @@ def test_readings_of_earlier_releases_keep_their_meaning(language):
     assert read_export(make_reading("export", "a table for the ministry", CONSULTED_MAX), 9) is None
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_restore_says_how_to_list_the_readings_that_only_the_copy_has(town):
     restore = f"restore {{}} --name mia-2 --agency mia --unit mia-hq {NODE} --yes"
     town.ok("copy unread")

@@ -64,8 +64,7 @@ def looked_at(office: Office, *words: object, lang: str = "en") -> str:
 
 
 @pytest.mark.parametrize("lang", ["en", "ru"])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_commands_colour_what_needs_attention_and_nothing_else(office: Office, lang: str) -> None:
     charter = ("--charter", office.folder / "charter")
     office.ok(0, "find", "heroin", "--why", "case 14")

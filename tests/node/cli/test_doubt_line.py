@@ -45,8 +45,7 @@ def later(monkeypatch: pytest.MonkeyPatch) -> Later:
     return lambda days: monkeypatch.setattr(time, "time_ns", lambda: now_ns + days * DAY_MS * 10**6)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_healthy_node_has_no_doubt(office: Office) -> None:
     assert office.run(0, "wanted")[2] == ""
     assert "coverage" not in office.json(0, "find", "01A111AA")
@@ -67,8 +66,7 @@ def test_only_hidden_records_that_could_be_in_the_answer_are_counted(office: Off
     assert office.run(0, "wanted")[2].startswith("nothing found in the records that could be searched\nhidden from")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.live
 def test_the_page_warns_too(office: Office, later: Later, tmp_path: Path) -> None:
     later(65)
@@ -79,8 +77,7 @@ def test_the_page_warns_too(office: Office, later: Later, tmp_path: Path) -> Non
         assert served.window.get("/").count("alert lapses on") == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_no_overlap_is_not_claimed_while_the_key_is_locked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     office = Office(tmp_path, nodes=1)
     operation = "kind=search", "window.from=2036-03-14 22:00", "window.to=2036-03-15 06:00", "lead_unit=unit-1"
@@ -91,8 +88,7 @@ def test_no_overlap_is_not_claimed_while_the_key_is_locked(tmp_path: Path, monke
     assert json.loads(office.run(0, "op", "list", "--json")[1])["answer"] == "unknown"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.live
 def test_a_watch_says_what_it_cannot_search(tmp_path: Path) -> None:
     office = Office(tmp_path, nodes=1)

@@ -10,7 +10,7 @@ from node.api.incomplete import STATUS
 from tests.histories.shifts import unlocked
 from tests.support.sealed_town import Town
 
-pytestmark = [pytest.mark.slow, pytest.mark.ci]
+pytestmark = pytest.mark.medium
 SEIZURE = "add seizure seized_at=2026-03-14T21:15 region=UZ-SU vehicles=30B123CA items='heroin 5 kg powder'"
 # Each of these has an answer only from the records that Karimov's own key decrypts.
 HIDDEN = (

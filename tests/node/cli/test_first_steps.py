@@ -212,8 +212,7 @@ def test_an_alert_comes_first_and_outlives_a_foreign_cancellation(town: Town, ty
         assert f"DOES NOT END alert {alert}: only mia" in typing(f"--home mia-hq {command}"), command
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_plate_that_is_only_in_an_alerts_text_is_pointed_out(town: Town, typing: Typing) -> None:
     sending, secret = "--home mia-hq alert send --to imt-4 --key Karimov.key", "a long pass phrase 1"
     screen = typing(f"{sending} Stop 40D999EE and 75D555DD", "n", "n", secret)
@@ -223,8 +222,7 @@ def test_a_plate_that_is_only_in_an_alerts_text_is_pointed_out(town: Town, typin
     assert "only in the text" not in typing(f"{sending} --target 01A777BC Stop 01A777BC", secret)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_the_first_screen_says_when_a_key_is_revoked_or_not_the_only_one(
     town: Town, typing: Typing, monkeypatch
 ) -> None:

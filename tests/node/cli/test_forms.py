@@ -72,8 +72,7 @@ def test_intelligence_for_one_agency_takes_a_text_and_two_grades(town, sit):
     assert town.json(f"show {screen.out.split()[0]}", "Tosheva")["sealed"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_add_asks_for_what_it_lacks_and_a_region_follows_its_place(town, sit):
     screen = sit("add location", "Termiz", "", "1", "Buxoro", "")
     assert fields(town, screen) == {"address": "Buxoro", "region": "UZ-BU"}
@@ -104,8 +103,7 @@ def test_a_correction_keeps_the_form_and_a_thousandfold_one_is_asked_about(town,
     assert [(item["mass_g"], item["form"]) for item in items] == [("2410", "powder"), ("5", "powder")]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.usefixtures("store_stays_open")
 def test_an_exhibit_is_registered_given_and_taken_by_questions(town, sit):
     seizure = town.json(SEIZURE.replace("2.35", "7").replace("Buxoro", "Navoiy"), "Karimov")["ids"][0]
@@ -122,8 +120,7 @@ def test_an_exhibit_is_registered_given_and_taken_by_questions(town, sit):
 
 
 @pytest.mark.usefixtures("store_stays_open")
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_seizure_without_an_exhibit_leads_to_registering_one(town, sit):
     seizure = town.json(SEIZURE.replace("2.35", "90").replace("Buxoro", "Xorazm"), "Karimov")["ids"][0]
     sit(f"evidence give {seizure} --to lab", "", "1", "", "C 1", "90 kg", "", "", "", "", "y", "y")
@@ -153,8 +150,7 @@ def test_lines_with_several_answers_are_taken_apart(town, sit):
 
 
 @pytest.mark.usefixtures("store_stays_open")
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_the_seizure_that_happened_last_comes_first_and_a_taker_hears_that_all_agrees(town, sit):
     last = town.json(SEIZURE.replace("2.35", "11").replace("Buxoro", "Jizzax"), "Karimov")["ids"][0]
     for day in ("2024-01-05", "2024-02-05"):
@@ -205,8 +201,7 @@ def test_readers_are_listed_once_and_so_is_each_of_them(sit):
     assert (screen.count("who will be able to read it"), screen.count("Saidov")) == (1, 1)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_terminal_says_that_a_correction_is_a_step_on_the_record(town, sit, monkeypatch):
     record = town.json("add case title=Termiz", "Karimov")["ids"][0]
     assert re.fullmatch(r"[0-9a-f]{10}\n", town.run(f"fix {record} title=Denov", "Karimov")[1])
@@ -223,8 +218,7 @@ def test_a_wrong_command_line_is_told_what_it_needs(town, command, advice):
     assert advice in town.refused(command)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_list_does_not_speak_of_searching(town):
     town.report("Qizil --to sss", "Umarov")
     for command in ("alert list", "wanted"):

@@ -34,8 +34,7 @@ def list_reading_lines():
             yield from (f"{command} {given} {option} {{0}}" for option in options if option not in _FOR_EVERY_COMMAND)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("text", TEXTS.values(), ids=TEXTS)
 def test_refusal_quotes_at_most_a_line(town, text):
     wordy = []

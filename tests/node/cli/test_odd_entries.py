@@ -82,8 +82,7 @@ def units(tmp_path, monkeypatch):
     return made
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_no_screen_stops_at_an_odd_entry(units):
     records = fill(units, SHAPES)
     screens = (("en", io.StringIO), ("ru", Terminal))
@@ -98,8 +97,7 @@ def test_no_screen_stops_at_an_odd_entry(units):
             assert served.window.request("GET", path).status == 200, path
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_move_of_an_exhibit_cannot_name_another_author_or_time(units):
     exhibit = units.write("tosheva", "add", "evidence", "exhibit_no=1", "object=bag")
     give = units.write("tosheva", "evidence", "give", exhibit, "--to=oct", "--seal=A1", "--mass=5")

@@ -185,8 +185,7 @@ def test_help_of_a_command_is_its_parsers(capsys: pytest.CaptureFixture[str]) ->
     assert "example: hamkor evidence give" in told[0]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_only_the_parser_that_is_needed_is_built() -> None:
     parser = build_parser(["find", "x"], whole=False)
     assert parser.parse_args(["find", "x"]).run.function.__module__ == "node.cli.commands.read.looking_up"
@@ -252,8 +251,7 @@ def test_help_loads_nothing_heavy() -> None:
     assert done.stderr.strip() == "[]"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_find_loads_neither_the_ledger_nor_its_index() -> None:
     heavy = {
         "ledger.entries.ledger",
@@ -268,16 +266,14 @@ def test_find_loads_neither_the_ledger_nor_its_index() -> None:
     assert subprocess.check_output([sys.executable, "-c", code], cwd=ROOT, text=True) == "set()\n"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_command_that_only_reads_does_not_load_libsodium() -> None:
     modules = ", ".join(f"node.cli.commands.{command}" for command in ("read.find", "read.show", "admin.status"))
     code = f"import sys, {modules}; print('nacl' in sys.modules)"
     assert subprocess.check_output([sys.executable, "-c", code], cwd=ROOT, text=True) == "False\n"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_help_costs_little_more_than_starting_python() -> None:
     def taken_s(*words: str) -> float:
         """Processor time, which other processes do not lengthen."""

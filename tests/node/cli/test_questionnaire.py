@@ -92,8 +92,7 @@ def desk(tmp_path, monkeypatch):
     return Desk(tmp_path, monkeypatch)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_answers_become_the_record(desk):
     assert desk.run(*SEIZURE, "") == 0
     (sent,) = desk.sent

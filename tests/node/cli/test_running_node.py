@@ -113,14 +113,13 @@ def office(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Office]:
     office = Office(tmp_path_factory.mktemp("office"))
     try:
         office.cluster.start(linked=False)
-        until(office.has_started, 20, "the node has nothing more to write or to index")
+        until(office.has_started, "the node has nothing more to write or to index")
         yield office
     finally:
         office.cluster.stop()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_commands_with_one_key_at_once_take_turns_and_do_not_fork_its_log(office: Office) -> None:
     before = office.number("records")
     commands = [office.start("add", "case", f"title=at once {number}", "--json") for number in range(8)]
@@ -133,8 +132,7 @@ def test_commands_with_one_key_at_once_take_turns_and_do_not_fork_its_log(office
     assert office.run("forks")[0] == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_records_that_no_frame_could_hold_together_are_written_all(office: Office, tmp_path: Path) -> None:
     before = office.number("records")
     path = tmp_path / "large.jsonl"
@@ -143,8 +141,7 @@ def test_records_that_no_frame_could_hold_together_are_written_all(office: Offic
     assert office.number("records") == before + 20
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_what_is_written_is_found_shown_and_followed(office: Office) -> None:
     with office.start("log", "--follow", "--limit", "1", "--json") as follower:
         assert follower.stdout is not None
@@ -168,8 +165,7 @@ def test_what_is_written_is_found_shown_and_followed(office: Office) -> None:
     assert "\x1b" not in page
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("more", [[], ["--json"]])
 def test_reader_that_has_enough_ends_a_command_quietly(office: Office, more: list[str]) -> None:
     with office.start("log", "--limit", "1000", "--since", "0", *more) as process:
@@ -182,8 +178,7 @@ def test_reader_that_has_enough_ends_a_command_quietly(office: Office, more: lis
 
 
 @pytest.mark.parametrize("words", [["--help"], ["log"], ["status", "--json"]])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_answer_that_cannot_be_written_is_one_sentence(office: Office, words: list[str]) -> None:
     command = [sys.executable, "-m", "node.cli", "--home", str(office.node.home.path), *words]
     env = os.environ | {"PYTHONPATH": str(ROOT), "PYTHONUNBUFFERED": ""}
@@ -196,8 +191,7 @@ def test_answer_that_cannot_be_written_is_one_sentence(office: Office, words: li
     assert re.fullmatch(rb"(shown: 20 of \d+; more: --limit \d+\n)?", closed.stderr)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_ledger_is_exported_and_audited_while_the_node_runs(office: Office, tmp_path: Path) -> None:
     (tmp_path / "charter").write_bytes(office.cluster.charter)
     exported = office.ok("export", tmp_path / "bundle")
@@ -212,8 +206,7 @@ def test_ledger_is_exported_and_audited_while_the_node_runs(office: Office, tmp_
     assert {path.name for path in tmp_path.iterdir()} == {"bundle", "charter"}  # nothing half-written is left
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_second_daemon_in_a_home_is_refused_and_the_first_goes_on(office: Office) -> None:
     status, _, error = office.run("run")
     assert status == 5
@@ -221,8 +214,7 @@ def test_second_daemon_in_a_home_is_refused_and_the_first_goes_on(office: Office
     assert office.number("entries") > FILLED
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_status_and_peers_have_stable_names(office: Office) -> None:
     status = office.json_here("status")
     assert {
@@ -243,8 +235,7 @@ def test_offline_and_online(office: Office) -> None:
     assert office.json_here("online") == {"offline": False}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_those_who_follow_the_node_leave_room_for_the_others(office: Office) -> None:
     request = encode({"op": "log", "follow": True, "limit": 1})
     with ExitStack() as stack:
@@ -253,12 +244,11 @@ def test_those_who_follow_the_node_leave_room_for_the_others(office: Office) -> 
             follower.settimeout(30)
             follower.connect(str(office.node.home.socket_path))
             follower.sendall(len(request).to_bytes(4, "big") + request)
-        until(lambda: "already following" in office.run("log", "--follow", "--limit", "1")[2], 60, "no more")
+        until(lambda: "already following" in office.run("log", "--follow", "--limit", "1")[2], "no more")
         assert office.json_here("status")["running"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_node_stops_cleanly_and_its_store_goes_on_without_it(office: Office) -> None:
     with office.start("log", "--follow", "--limit", "1") as follower:
         assert follower.stdout is not None
@@ -298,8 +288,7 @@ async def test_node_that_starts_waits_for_a_command_that_has_its_store(tmp_path:
     opened[0].close()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_command_waits_for_who_has_the_store_for_a_moment(tmp_path: Path) -> None:
     """A node that is starting, or another command."""
     home = Cluster.found(tmp_path, nodes=1).nodes[0].home
@@ -319,8 +308,7 @@ def test_command_waits_for_who_has_the_store_for_a_moment(tmp_path: Path) -> Non
     assert opened.is_set()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_node_whose_terminal_is_closed_stops_cleanly(office: Office) -> None:
     process = office.node.process
     assert process is not None

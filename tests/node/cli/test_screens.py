@@ -103,8 +103,7 @@ COMMANDS = [
 ]  # fmt: skip
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("code", LANGUAGES)
 @pytest.mark.parametrize("words", COMMANDS, ids=" ".join)
 def test_no_row_is_wider_than_the_terminal(look, code, words):
@@ -159,8 +158,7 @@ def test_change_is_told_as_a_person_says_it(look, desk):
     assert "{" not in text
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_news_is_shown_once_and_questions_until_they_are_answered(look, desk):
     status, lines = look("news")
     assert (status, "answers" in lines) == (0, True)
@@ -202,15 +200,13 @@ def test_mistyped_id_is_told_with_the_nearest(look, desk):
     assert (status, known in " ".join(lines)) == (3, True)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_what_is_no_selector_is_looked_for(look):
     assert look("find", "https://example.org")[0] == 1
     assert look("find", "type:case", "nothing")[0] == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_cut_list_says_of_how_many_and_that_an_alert_lies_beyond(look):
     lines = look("find", PLATE, "--limit=1")[1]
     assert lines[0].startswith("ON RECORD: 4")

@@ -121,8 +121,7 @@ def apart(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Shell]:
     return shells
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_four_agencies_apart_found_a_network_and_hold_the_same_in_the_end(apart: dict[str, Shell]) -> None:
     for shell in apart.values():
         for other in apart.values():
@@ -141,8 +140,7 @@ def test_four_agencies_apart_found_a_network_and_hold_the_same_in_the_end(apart:
     assert len(roots) == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_what_is_of_another_network_is_refused(apart: dict[str, Shell], founded: Shell) -> None:
     shell = apart["mia"]
     founded.ok("--home", "a", "heads", "-o", "other.heads")
@@ -158,8 +156,7 @@ def test_what_is_of_another_network_is_refused(apart: dict[str, Shell], founded:
     assert json.loads(found[1])["faults"][0]["kind"] == "network"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_certifier_decides_on_rank_unit_and_roles_and_an_admin_makes_no_admins(apart: dict[str, Shell]) -> None:
     shell = apart["sss"]
     for name, role in (("chief", "admin"), ("deputy", "admin"), ("clerk", "auditor")):
@@ -186,8 +183,7 @@ def test_founding_leaves_a_verified_charter(founded: Shell) -> None:
     assert founded.here("charter", "verify", "draft")[0] == 1  # one signature only
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_record_is_found_shown_and_logged(founded: Shell) -> None:
     found = json.loads(founded.ok("--home", "a", "find", "sariosiyo", "--json"))["hits"]
     assert [hit["fields"]["items"] for hit in found] == [[{
@@ -247,8 +243,7 @@ def test_export_for_another_nodes_heads_holds_only_what_it_lacks(founded: Shell,
     )
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_thousand_damaged_bundles_are_refused_and_change_nothing(founded: Shell, tmp_path: Path) -> None:
     home = tmp_path / "b"
     shutil.copytree(founded.folder / "b", home)
@@ -271,8 +266,7 @@ def test_a_thousand_damaged_bundles_are_refused_and_change_nothing(founded: Shel
     assert named > 500  # most damage lies in an entry, and the message says in which
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_damaged_bundle_is_refused_in_one_sentence_that_names_the_entry(
     founded: Shell, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -336,8 +330,7 @@ def shrink_store(home: Path) -> None:
     path.write_text(path.read_text().replace("store_mib_max = 0", "store_mib_max = 1"))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(
     ("spoil", "words", "secret", "status", "says"),
     [
@@ -406,8 +399,7 @@ def test_what_goes_wrong_is_one_clear_sentence_and_its_exit_status(
     assert "Traceback" not in error
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_full_store_refuses_writes_and_loses_nothing(founded: Shell, tmp_path: Path) -> None:
     home = own_copy(founded, tmp_path)
     shrink_store(home)
@@ -422,8 +414,7 @@ def test_full_store_refuses_writes_and_loses_nothing(founded: Shell, tmp_path: P
     assert json.loads(founded.ok("audit", home, "--charter", "charter", "--json"))["verdict"] == "sound"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_restored_home_refuses_to_sign(founded: Shell, tmp_path: Path) -> None:
     home, old = own_copy(founded, tmp_path), tmp_path / "old"
     shutil.copytree(home / "store", old)
@@ -451,8 +442,7 @@ def test_batch_that_was_signed_but_not_handed_in_goes_first(founded: Shell, tmp_
         assert len(json.loads(founded.ok("--home", home, "find", word, "--json"))["hits"]) == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(
     ("source", "charter"),
     [("nosuch", "charter"), ("mia.card", "charter"), ("a.invitation", "charter"), (".", "charter"),
@@ -501,8 +491,7 @@ def test_lost_card_is_made_again_from_its_key_and_no_key_is_written_over(founded
     assert (tmp_path / "odd.card.card").read_bytes().startswith(b"hamkor card ")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_help_of_every_command_shows_an_example() -> None:
     from node.cli.parsing.table import EXTRAS
     from node.cli.toplevel.parser import build_parser

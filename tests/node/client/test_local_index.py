@@ -59,8 +59,7 @@ def home(town, monkeypatch, tmp_path):
 
 
 @pytest.mark.parametrize("state", STATES)
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_index_of_a_running_node_stays_as_it_is(home, state):
     STATES[state]()
     before = read_index_file()
@@ -78,8 +77,7 @@ def test_without_room_for_a_scratch_index_the_command_says_to_restart(home):
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_export_is_complete_although_the_indexer_has_stalled(tmp_path, monkeypatch):
     monkeypatch.setattr(local_index, "_STALLED_NS", 0)
     office = Office(tmp_path)

@@ -73,8 +73,7 @@ def test_a_drug_or_a_region_becomes_a_filter_and_other_names_stay(text: str, que
     assert with_name_filters(text, lambda _name: None) == (query or text)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_figures_take_periods_units_agencies_and_unlisted_drugs_in_any_order(node: Node) -> None:
     expected = {
         "героин за март 2025 г. в Навои": f"substance:heroin region:UZ-NW {MARCH}",
@@ -129,8 +128,7 @@ def test_a_program_is_refused_too_and_a_watch_is_only_warned_of_what_may_yet_com
             read_query(node, text, {}, warn=warnings.append)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_unit_stays_valid_after_everybody_has_left_it_without_a_record(town: Town) -> None:
     assert town.run("stats unit:imt-7")[0] == 2
     town.ok(f"certify {town.card('Newcomer', 'mia', 'imt-7')} --yes", "mia")
@@ -151,8 +149,7 @@ def test_the_working_report_lists_other_records_that_mention_the_drug(office: Of
     assert office.json(0, "report", "героин", "--full", "-o", tmp_path / "report.html")["records"] == 2
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_figures_and_empty_answers_say_how_the_query_was_read(office: Office, tmp_path: Path) -> None:
     err = office.run(0, "stats", "героин", "Навои", "за", "9", "месяцев", "2025", "Каримов", lang="ru")[2]
     assert "2025-01-01 – 2025-09-30; вещество: героин; регион: Навоийская область; слова «Каримов»" in err

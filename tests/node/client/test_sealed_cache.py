@@ -63,8 +63,8 @@ def kept(office: Office, *words: str) -> tuple[int, str, str]:
 
 
 def settle(office: Office) -> None:
-    until(office.cluster.converged, 20, "both hold it")
-    until(lambda: all(map(has_indexed, office.nodes)), 60, "the indexes follow")
+    until(office.cluster.converged, "both hold it")
+    until(lambda: all(map(has_indexed, office.nodes)), "the indexes follow")
 
 
 def keeper() -> int:
@@ -95,8 +95,7 @@ def reading(office: Office) -> int:
     return pid
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_answers_are_those_of_a_command_that_opens_all_itself(office: Office, tmp_path: Path) -> None:
     def same(*commands: tuple[str, ...]) -> None:
         settle(office)
@@ -128,8 +127,7 @@ def test_answers_are_those_of_a_command_that_opens_all_itself(office: Office, tm
     assert files_with(tmp_path, WORD) == files_with(office.nodes[1].home.path, "keyingi") == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_reading_of_a_marked_record_is_written_down_and_lock_ends_the_cache_before_it_returns(office: Office) -> None:
     record = write(office, "Sherobodlik", "handling.tlp=AMBER", *OURS)
     assert "Sherobodlik" not in "".join(kept(office, "find", "type:intel", "--json")[1:])
@@ -142,30 +140,27 @@ def test_reading_of_a_marked_record_is_written_down_and_lock_ends_the_cache_befo
     assert pid not in living()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_it_ends_with_a_keeper_that_is_killed(office: Office) -> None:
     pid = reading(office)
     os.kill(keeper(), signal.SIGKILL)
-    until(lambda: pid not in living(), 20, "the reader ends")
+    until(lambda: pid not in living(), "the reader ends")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_erasure_ends_it_though_nobody_asks_and_the_key_stays(office: Office) -> None:
     chiefs, record = certify_chiefs(office), write(office, "Ochiriladigan", *OURS)
     assert record[:7] in kept(office, "find", "Ochiriladigan")[1]
     pid = reading(office)
     for chief in chiefs[:2]:
         office.ok(0, "erase", record, "--reason", "asked for", "--ground", "person", "--yes", by=chief)
-    until(lambda: pid not in living(), 20, "the reader ends")
+    until(lambda: pid not in living(), "the reader ends")
     settle(office)
     assert kept(office, "find", "Ochiriladigan")[:2] == (1, "")
     assert reading(office) != pid
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_killed_reader_and_garbage_cost_no_answer(office: Office) -> None:
     os.kill(reading(office), signal.SIGKILL)
     key = find_unlocked_key()
@@ -173,7 +168,7 @@ def test_killed_reader_and_garbage_cost_no_answer(office: Office) -> None:
     for garbage in (b"\0\0", b"\0\0\0\1\xc1", framed({"home": 1})):
         with suppress(OSError), key.reader() as stream:
             stream.sendall(garbage)
-    until(lambda: office.run(1, "find", WORD)[0] == 0 and bool(readers()), 20, "a new reader")
+    until(lambda: office.run(1, "find", WORD)[0] == 0 and bool(readers()), "a new reader")
     reading(office)
 
 
@@ -184,8 +179,7 @@ def test_nothing_is_kept_where_swap_would_write_it_to_a_disk(office: Office, mon
     assert readers() == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_key_of_a_page_has_a_cache_that_lists_alerts_first_and_ends_with_it(office: Office) -> None:
     rows = office.folder / "vehicles.jsonl"
     rows.write_text("".join(json.dumps({"plate": f"01A{number:04}"}) + "\n" for number in range(SHORT_BACKLOG + 600)))
@@ -213,12 +207,11 @@ def test_key_of_a_page_has_a_cache_that_lists_alerts_first_and_ends_with_it(offi
     assert cache not in living()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_nothing_is_kept_while_the_node_is_stopped(office: Office) -> None:
     """A bundle could bring an erasure then, and nobody would tell the reader."""
     pid = reading(office)
     office.nodes[1].stop()
-    until(lambda: pid not in living(), 20, "the reader ends")
+    until(lambda: pid not in living(), "the reader ends")
     assert WORD in office.ok(1, "find", WORD)
     assert readers() == []

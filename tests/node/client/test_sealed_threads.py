@@ -13,7 +13,7 @@ from protocol.entry import Entry, NetworkId
 from tests.support.office import Office
 from tests.support.sealed_nodes import write
 
-pytestmark = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
+pytestmark = [pytest.mark.live, pytest.mark.medium]
 OURS, BYSTANDERS = ("--to", "unit-0", "--yes"), 60
 
 

@@ -43,8 +43,7 @@ def holders(network: Network, word: str) -> set[str]:
     return {path.name for path in paths if word in path.read_text() + repr(open_saved(path, key_path, key))}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(("command", "is_from_release"), [(("add", "case", "title=Boysun"), True), (("news",), False)])
 def test_drafts_go_with_their_record_and_others_stay(network: Network, command: tuple, is_from_release: bool) -> None:
     record, other = (

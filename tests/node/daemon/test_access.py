@@ -56,8 +56,7 @@ def asked(path: Path, op: str, groups: list[int]) -> object:
     return decode(done.stdout[4:], size_max=4096) if done.stdout else ""
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.skipif(os.geteuid() != 0 or PYTHON is None, reason="only root can ask as another account")
 async def test_accounts_of_the_group_are_served_in_their_own_name_and_no_others(folder: Path) -> None:
     async def answer(request: Request, _: SendItems) -> Value:

@@ -74,7 +74,7 @@ def test_the_first_connection_brings_the_alert_and_each_one_part_of_a_file(tmp_p
         alert = write_backlog(office)
         office.cluster.start([second], linked=False)
         tunnel.carry()
-        until(lambda: office.run(1, "show", alert)[0] == 0, 60, "the alert is stored")
+        until(lambda: office.run(1, "show", alert)[0] == 0, "the alert is stored")
         for is_restarted in (False, True):
             assert "the rest is waiting for a connection" in " ".join(office.ok(1, "status").split())
             status, _, told = office.run(1, "find", "heroin")
@@ -103,4 +103,4 @@ def test_a_released_node_gets_records_in_its_first_connection(
         office.cluster.start([second], linked=False)
         entries = second.status()["entries"]
         tunnel.carry()
-        until(lambda: second.status()["entries"] > entries + 20, 60, "records are stored")
+        until(lambda: second.status()["entries"] > entries + 20, "records are stored")

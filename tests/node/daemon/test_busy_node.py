@@ -5,7 +5,7 @@ import pytest
 from protocol.body import encode_record
 from tests.support.busy_receiver import BusyReceiver
 
-pytestmark = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
+pytestmark = [pytest.mark.live, pytest.mark.medium]
 
 
 def test_a_kill_in_each_situation_loses_no_alert(tmp_path):

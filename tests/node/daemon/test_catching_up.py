@@ -48,8 +48,7 @@ def over_a_modem(office: Office, fast: threading.Event) -> Iterator[None]:
             yield
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_search_is_incomplete_while_a_nodes_log_is_coming_because_it_may_hold_a_record(tmp_path: Path) -> None:
     office, fast = Office(tmp_path), threading.Event()
     full, newcomer = office.nodes
@@ -61,7 +60,7 @@ def test_a_search_is_incomplete_while_a_nodes_log_is_coming_because_it_may_hold_
         ledger.apply(ledger.commit([(run,)]))
     try:
         with over_a_modem(office, fast):
-            until(lambda: (newcomer.status()["coming"] or {}).get("only_node_logs"), 60, "it knows what it lacks")
+            until(lambda: (newcomer.status()["coming"] or {}).get("only_node_logs"), "it knows what it lacks")
             status, _, told = office.run(1, "find", "qorovul")
             assert (status, "on record" in told) == (9, False)
             assert "only the nodes' own logs are missing" in " ".join(told.split())
@@ -69,20 +68,19 @@ def test_a_search_is_incomplete_while_a_nodes_log_is_coming_because_it_may_hold_
             assert may_arrive
             assert [holding.size >= len(drafts) for holding in holdings if holding.log == full.key.public] == [True]
             fast.set()
-            until(lambda: office.run(1, "find", "qorovul")[0] == 0, 60, "the record is found")
+            until(lambda: office.run(1, "find", "qorovul")[0] == 0, "the record is found")
     finally:
         office.cluster.stop()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_newcomer_says_how_much_is_here_and_only_find_ends_otherwise(tmp_path: Path) -> None:
     office, fast = Office(tmp_path), threading.Event()
     full, newcomer = office.nodes
     office.cluster.fill(full, 2000, wall_ms())
     try:
         with over_a_modem(office, fast):
-            until(lambda: bool(newcomer.status()["coming"]), 60, "it knows what it lacks")
+            until(lambda: bool(newcomer.status()["coming"]), "it knows what it lacks")
             said = " ".join(office.ok(1, "status", "--check").split())
             assert "is catching up: 6 of 20" in said
             assert "entries received; the rest is on its way" in said
@@ -92,7 +90,7 @@ def test_a_newcomer_says_how_much_is_here_and_only_find_ends_otherwise(tmp_path:
             status, shown, _ = office.run(1, "find", "heroin", "--json")
             assert (status, json.loads(shown)["coming"]["entries"] >= 2000) == (9, True)
             fast.set()
-            until(lambda: office.run(1, "find", "heroin")[0] == 0, 60, "all has come")
+            until(lambda: office.run(1, "find", "heroin")[0] == 0, "all has come")
             assert "is healthy" in office.ok(1, "status")
             used = office.json(1, "peers")["peers"][0]["month_bytes"]
             assert used["entries"] > 10 * used["comparing"] > used["files"] == 0

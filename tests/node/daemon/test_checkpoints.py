@@ -80,14 +80,13 @@ def attest_falsely(cluster: Cluster, at: Node, liar: Node, more: Attested | None
     return EntryId(bytes.fromhex(log["entries"][0]["id"]))  # type: ignore[index,call-overload,arg-type]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_nodes_attest_agree_and_fall_silent(three: Cluster) -> None:
     names = [node.name for node in three.nodes]
     three.start()
     for number in range(2):
         (known,) = three.write_ids(three.nodes[number], three.officers[0], [seizure(number)])
-        until(lambda: all(at_rest(node, *names) for node in three.nodes), 40, "all attest what was written")
+        until(lambda: all(at_rest(node, *names) for node in three.nodes), "all attest what was written")
     counts = {node.status()["entries"] for node in three.nodes}
     assert len(counts) == 1
     _, text, _ = typed(three.nodes[0], "status", "-v")
@@ -116,19 +115,18 @@ def started(cluster: Cluster) -> list[Node]:
     """All nodes, running, after they held the same, and each index has all of it."""
     cluster.start()
     names = [node.name for node in cluster.nodes]
-    until(lambda: all(at_rest(node, *names) for node in cluster.nodes), 40, "all at rest")
+    until(lambda: all(at_rest(node, *names) for node in cluster.nodes), "all at rest")
     return cluster.nodes
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_false_root_raises_one_alarm_on_every_other_node_and_status_shows_it(three: Cluster) -> None:
     one, two, liar = three.nodes
     three.start([one, two])
     three.write(one, three.officers[0], [seizure(1)])
-    until(lambda: at_rest(one, two.name) and at_rest(two, one.name), 40, "two nodes at rest")
+    until(lambda: at_rest(one, two.name) and at_rest(two, one.name), "two nodes at rest")
     lie = attest_falsely(three, one, liar)
-    until(lambda: len(alarms(one)) == len(alarms(two)) == 2, 40, "both alarms everywhere")
+    until(lambda: len(alarms(one)) == len(alarms(two)) == 2, "both alarms everywhere")
     assert {alarm["by"]["name"] for alarm in alarms(one)} == {one.name, two.name}  # type: ignore[index]
     assert {alarm["checkpoint"] for alarm in alarms(two)} == {lie.hex()}
     for node in (one, two):
@@ -140,20 +138,19 @@ def test_false_root_raises_one_alarm_on_every_other_node_and_status_shows_it(thr
     assert one.stop() == 0
     three.start([one])
     three.write(one, three.officers[1], [seizure(2)])
-    until(lambda: at_rest(one, two.name) and at_rest(two, one.name), 40, "at rest again")
+    until(lambda: at_rest(one, two.name) and at_rest(two, one.name), "at rest again")
     assert len(alarms(one)) == len(alarms(two)) == 2  # the restarted node knows its own
     assert one.stop() == 0
     assert "ALARM" in typed(one, "status")[1]  # also from the store alone
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_entries_that_nobody_shows_are_held_back(three: Cluster) -> None:
     one, _, liar = three.nodes
     three.start([one], linked=False)
     unseen = EntryId(bytes(range(32)))
     attest_falsely(three, one, liar, Attested(three.officers[1].public, 7, unseen))
-    until(lambda: told(one)[liar.name]["checkpoint"] is not None, 40, "the checkpoint is read")
+    until(lambda: told(one)[liar.name]["checkpoint"] is not None, "the checkpoint is read")
     row = told(one)[liar.name]
     held = row["held_back"]
     assert row["checkpoint"]["verdict"] is None  # type: ignore[index]
@@ -162,14 +159,13 @@ def test_entries_that_nobody_shows_are_held_back(three: Cluster) -> None:
     assert alarms(one) == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_exported_note_is_a_signed_note(three: Cluster, tmp_path: Path) -> None:
     one = three.nodes[0]
     three.start([one], linked=False)
     assert typed(one, "checkpoint", "export", "node-1")[0] == 1  # it has written none
     attest_falsely(three, one, three.nodes[1])
-    until(lambda: told(one)["node-1"]["checkpoint"] is not None, 40, "the checkpoint is read")
+    until(lambda: told(one)["node-1"]["checkpoint"] is not None, "the checkpoint is read")
     file = tmp_path / "note"
     status, out, err = typed(one, "checkpoint", "export", "node-1", "-o", str(file))
     assert (status, "note" in out) == (0, True)

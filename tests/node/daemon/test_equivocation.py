@@ -34,8 +34,7 @@ def status(node: Node, entry_id: bytes) -> str | None:
     return str(view["status"]) if isinstance(view, dict) else None
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_two_branches_given_to_nodes_that_never_met_are_known_to_all_within_one_sync_of_meeting(four: Cluster) -> None:
     officer, branches = four.officers[0], []
     for node, numbers in ((four.nodes[0], [100]), (four.nodes[1], [200, 201, 202])):
@@ -45,11 +44,9 @@ def test_two_branches_given_to_nodes_that_never_met_are_known_to_all_within_one_
         assert node.stop() == 0  # the other one starts only now
     four.start(linked=False)
     expected = [(officer.public.hex(), BEFORE, frozenset(branch[0].hex() for branch in branches))]
-    waits_s = [
-        until(lambda node=node: forks(node) == expected, 40, f"{node.name} knows the fork") for node in four.nodes
-    ]
+    waits_s = [until(lambda node=node: forks(node) == expected, f"{node.name} knows the fork") for node in four.nodes]
     print(f"known to all {sum(waits_s) * 1000:.0f} ms after the last of them serves")
-    until(four.converged, 40, "equal roots")
+    until(four.converged, "equal roots")
     for node, branch in zip(four.nodes, branches, strict=False):
         assert [status(node, known) for known in branch] == ["disputed"] * len(branch)
     for node in four.nodes:

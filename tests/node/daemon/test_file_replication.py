@@ -40,21 +40,20 @@ def only_here(node: Node) -> object:
     return node.status()["files_only_here"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_sealed_file_outlives_its_disk_and_goes_with_its_erasure(office: Office) -> None:
     """No node can open the record, so only `attach` can tell which step the file belongs to."""
     first, second, keeper = office.nodes
     office.cluster.start([first, second])
     record, step = attach(office, "handling.tlp=RED", "handling.recipients=officer 2")
-    until(lambda: only_here(first) == 1, 30, "it counts the file")
+    until(lambda: only_here(first) == 1, "it counts the file")
     assert first.status()["sealed_unread"] == 2
     office.cluster.start([keeper])
     chiefs = certify_chiefs(office)
-    until(lambda: only_here(first) == 0, 60, "the keeper has it")
+    until(lambda: only_here(first) == 0, "the keeper has it")
     assert (len(chunks(keeper)), chunks(second), files_with(keeper.home.path, WORD)) == (3, [], [])
     plain, _ = attach(office)
-    until(lambda: office.cluster.converged() and len(chunks(keeper)) == 6, 60, "and the plain one")
+    until(lambda: office.cluster.converged() and len(chunks(keeper)) == 6, "and the plain one")
 
     first.kill()
     shutil.rmtree(first.home.path)
@@ -65,8 +64,8 @@ def test_sealed_file_outlives_its_disk_and_goes_with_its_erasure(office: Office)
 
     for by in chiefs:
         office.ok(1, "erase", record, step, "--reason", "asked for", "--yes", by=by)
-    until(lambda: len(chunks(keeper)) == 3, 60, "the keeper deletes what it never could open")
-    until(lambda: not FileStore(keeper.home.files_path).steps(), 60, "and its note")
+    until(lambda: len(chunks(keeper)) == 3, "the keeper deletes what it never could open")
+    until(lambda: not FileStore(keeper.home.files_path).steps(), "and its note")
 
 
 @pytest.mark.slow
@@ -74,9 +73,9 @@ def test_reader_that_begins_to_keep_files_fetches_sealed_ones_that_nobody_offers
     first, second, keeper = office.nodes
     office.cluster.start([first, second, keeper])
     attach(office, "--to", "unit-1", "--yes")
-    until(lambda: len(chunks(keeper)) == 3 and only_here(first) == 0, 60, "the file has its second copy")
-    until(lambda: office.cluster.converged() and second.status()["sealed_unread"] == 0, 60, "the reader opens it")
+    until(lambda: len(chunks(keeper)) == 3 and only_here(first) == 0, "the file has its second copy")
+    until(lambda: office.cluster.converged() and second.status()["sealed_unread"] == 0, "the reader opens it")
     assert (second.stop(), chunks(second)) == (0, [])
     keep_files(second)
     office.cluster.start([second], linked=False)
-    until(lambda: len(chunks(second)) == 3, 60, "the reader has it too")
+    until(lambda: len(chunks(second)) == 3, "the reader has it too")

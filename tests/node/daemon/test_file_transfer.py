@@ -77,8 +77,7 @@ def small_file(store: FileStore, count: int, size: int = 100) -> tuple[bytes, li
     return store.save(b"".join(store.save(chunk) for chunk in chunks)), [sha256(chunk).digest() for chunk in chunks]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 async def test_a_peer_that_asks_without_end_and_takes_nothing_costs_little(tmp_path: Path) -> None:
     store = FileStore(tmp_path)
     _, known = small_file(store, 200, 200 * KIB)
@@ -153,8 +152,7 @@ async def test_a_chunk_goes_on_where_a_cut_came(tmp_path: Path) -> None:
     assert [piece.start for piece in pieces] == [0, 2 * KIB, 4 * KIB, 6 * KIB, 8 * KIB]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 async def test_more_chunks_than_the_disk_takes_wait_at_the_peers(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -242,8 +240,7 @@ async def test_what_a_lost_link_owed_is_asked_of_another(tmp_path: Path) -> None
         assert len(set(asked)) == 2
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 async def test_a_file_is_only_here_until_a_peer_has_all_of_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("node.daemon.files.replication._ROUND_GAP_S", (0.01, 0.01))
     ours, theirs = FileStore(tmp_path / "a/files"), FileStore(tmp_path / "b/files")

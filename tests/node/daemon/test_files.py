@@ -32,8 +32,7 @@ def missing(node: Node, listed: bytes) -> int:
     return left if answer["chunks"] != 1 else SIZE
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_file_comes_once_to_several_at_a_time_and_goes_on_from_another_after_a_cut(
     cluster: Cluster, tmp_path: Path
 ) -> None:
@@ -43,16 +42,15 @@ def test_a_file_comes_once_to_several_at_a_time_and_goes_on_from_another_after_a
         listed, _, whole = FileStore(node.home.files_path).add_file(tmp_path / "video")
     cluster.start()
     before = [number(node, "bytes_received") for node in others]
-    until(lambda: max([missing(node, listed) for node in others]) < 36, 60, "a quarter is here")
+    until(lambda: max([missing(node, listed) for node in others]) < 36, "a quarter is here")
     first.kill()
-    until(lambda: not any(missing(node, listed) for node in others), 60, "the rest comes from the other")
+    until(lambda: not any(missing(node, listed) for node in others), "the rest comes from the other")
     for node, was in zip(others, before, strict=True):
         assert FileStore(node.home.files_path).write_out(listed, whole, tmp_path / node.name) == SIZE
         assert SIZE < number(node, "bytes_received") - was < 1.05 * SIZE
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_an_account_that_only_uses_a_node_attaches_and_fetches_by_way_of_it(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -26,7 +26,7 @@ def three(tmp_path: Path) -> Iterator[Cluster]:
     try:
         cluster.start(cluster.nodes[:2])
         whole = len(cluster.nodes) + len(cluster.officers) + 4  # certificates; the version and the addresses of the two
-        until(lambda: all(node.status()["entries"] == whole for node in cluster.nodes[:2]), 20, "both have all")
+        until(lambda: all(node.status()["entries"] == whole for node in cluster.nodes[:2]), "both have all")
         yield cluster
     finally:
         cluster.stop()
@@ -101,8 +101,7 @@ def hostile_messages(cluster: Cluster) -> dict[str, tuple[list[bytes], str]]:
     }
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("name", ["junk", "oversized", "forged", "another's", "foreign network"])
 async def test_misbehaving_peer_is_counted_named_and_dropped(three: Cluster, name: str) -> None:
     victim, honest, attacker = three.nodes
@@ -121,8 +120,7 @@ async def test_misbehaving_peer_is_counted_named_and_dropped(three: Cluster, nam
     )
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 async def test_hello_of_another_network_ends_the_link_at_once(three: Cluster) -> None:
     victim, _, attacker = three.nodes
     dropped = await attack(victim, attacker, [encode_message(Hello(bytes(32), bytes(32), 0, 2, THIS))])
@@ -130,8 +128,7 @@ async def test_hello_of_another_network_ends_the_link_at_once(three: Cluster) ->
     assert refused(victim, attacker.key.public)["banned"] is True
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 async def test_entries_that_come_too_early_are_set_aside_and_do_no_harm(three: Cluster) -> None:
     victim, _, attacker = three.nodes
     network_id = victim.home.charter().network_id
@@ -144,8 +141,7 @@ async def test_entries_that_come_too_early_are_set_aside_and_do_no_harm(three: C
     assert victim.status()["failure"] is None
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 async def test_uncertified_key_is_refused_in_the_handshake_and_counted(three: Cluster) -> None:
     victim = three.nodes[0]
     stranger = Node("stranger", victim.home, seeded("stranger"), 0)

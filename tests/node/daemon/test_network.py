@@ -45,8 +45,7 @@ def hits(node: Node, words: str) -> list[Value]:
     return listed
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_what_is_written_on_one_of_six_nodes_is_found_on_all(tmp_path: Path) -> None:
     cluster = Cluster.found(tmp_path, nodes=6, officers=1)
     try:
@@ -55,33 +54,32 @@ def test_what_is_written_on_one_of_six_nodes_is_found_on_all(tmp_path: Path) -> 
             cluster.write(cluster.nodes[turn], cluster.officers[0], [seizure(1000 + turn)])
             word = f"word{(1000 + turn) * 104729 % 1000003}"
             for node in cluster.nodes:
-                until(lambda node=node, word=word: bool(hits(node, word)), 60, f"{node.name} finds")
+                until(lambda node=node, word=word: bool(hits(node, word)), f"{node.name} finds")
     finally:
         cluster.stop()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_both_sides_hold_everything_after_they_were_apart(four: Cluster) -> None:
     apart = four.nodes[3]
     apart.ask("links", up=False)
-    until(lambda: apart.status()["peers"] == 0, 10, "apart")
+    until(lambda: apart.status()["peers"] == 0, "apart")
     four.write(apart, four.officers[0], [seizure(1), seizure(2)])
     four.write(four.nodes[0], four.officers[1], [seizure(3)])
     assert not four.converged()
     apart.ask("links", up=True)
-    until(four.converged, 30, "equal roots after healing")
-    until(lambda: len({node.status()["entries"] for node in four.nodes}) == 1, 30, "as many entries")
+    until(four.converged, "equal roots after healing")
+    until(lambda: len({node.status()["entries"] for node in four.nodes}) == 1, "as many entries")
     assert apart.ask("unlink", agency="mia") == {"unlinked": ["mia"]}, "of which all these nodes are"
-    until(lambda: apart.status()["peers"] == 0, 10, "no links with that agency's nodes")
+    until(lambda: apart.status()["peers"] == 0, "no links with that agency's nodes")
     with pytest.raises(UsageError, match="there is no agency 'mai'"):
         apart.ask("unlink", agency="mai")
     apart.ask("unlink", agency="mia", undo=True)
-    until(lambda: apart.status()["peers"] == 3, 30, "linked again")
+    until(lambda: apart.status()["peers"] == 3, "linked again")
 
 
 @pytest.mark.crash
-@pytest.mark.parametrize("kills", [1, pytest.param(8, marks=[pytest.mark.slow, pytest.mark.ci])])
+@pytest.mark.parametrize("kills", [1, pytest.param(8, marks=pytest.mark.medium)])
 def test_kills_at_any_moment_lose_nothing_that_was_acknowledged(four: Cluster, kills: int) -> None:
     rng = random.Random(20)
     acknowledged: list[bytes] = []  # ids, appended only once the node has said that they are durable
@@ -98,7 +96,7 @@ def test_kills_at_any_moment_lose_nothing_that_was_acknowledged(four: Cluster, k
         before = len(acknowledged)
         writer = threading.Thread(target=keep_writing, args=(victim, officer, turn * 10_000))
         writer.start()
-        until(lambda before=before: len(acknowledged) > before + 5, 30, "the writer is under way")
+        until(lambda before=before: len(acknowledged) > before + 5, "the writer is under way")
         time.sleep(rng.uniform(0.0, 0.25))
         victim.kill()
         writer.join()
@@ -107,7 +105,7 @@ def test_kills_at_any_moment_lose_nothing_that_was_acknowledged(four: Cluster, k
         for entry_id in acknowledged[before:][-20:]:  # what others acknowledged last may be on its way
             assert victim.ask("show", prefix=entry_id.hex()) is not None
         assert four.write_ids(victim, officer, [seizure(turn)])  # its next entry continues its chain
-    until(four.converged, 60, "equal roots")
+    until(four.converged, "equal roots")
     assert len(acknowledged) > 5 * kills
     for node in four.nodes:
         assert all(node.ask("show", prefix=entry_id.hex()) is not None for entry_id in acknowledged)
@@ -115,14 +113,13 @@ def test_kills_at_any_moment_lose_nothing_that_was_acknowledged(four: Cluster, k
         assert node.status()["forks"] == 0
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_sigterm_ends_a_node_cleanly(four: Cluster) -> None:
     four.write(four.nodes[0], four.officers[0], [seizure(1)])
     assert four.nodes[0].stop() == 0
     assert not four.nodes[0].home.socket_path.exists()
     four.start(four.nodes[:1])
-    until(four.converged, 30, "equal roots")
+    until(four.converged, "equal roots")
 
 
 async def test_a_node_that_is_stopping_says_that_it_is_busy_so_that_the_writer_tries_again() -> None:
@@ -134,8 +131,7 @@ async def test_a_node_that_is_stopping_says_that_it_is_busy_so_that_the_writer_t
         await driver.ask(lambda number: pytest.fail(f"request {number} was taken"))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_garbage_on_the_port_leaves_the_node_serving(four: Cluster) -> None:
     import socket
 
@@ -144,7 +140,7 @@ def test_garbage_on_the_port_leaves_the_node_serving(four: Cluster) -> None:
         with socket.create_connection(("127.0.0.1", node.port), 5) as stream:
             stream.sendall(junk)
     four.write(node, four.officers[0], [seizure(5)])
-    until(four.converged, 20, "equal roots")
+    until(four.converged, "equal roots")
 
 
 async def test_a_published_address_without_a_peer_id_is_dialled() -> None:

@@ -66,19 +66,18 @@ def office(tmp_path: Path) -> Iterator[Office]:
         made.cluster.stop()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.live
 def test_teams_that_only_dial_out_hear_each_other_until_one_stops(office: Office) -> None:
     def missed() -> list[str]:
         return sorted(node["name"] for node in office.json(ONE, "status")["not_heard"])
 
-    until(lambda: missed() == ["node-3"], 60, "the other team is heard")
+    until(lambda: missed() == ["node-3"], "the other team is heard")
     assert "via node-0" in office.ok(ONE, "peers")
     assert "linked to 1 of 3, and reaches 1 more through them" in " ".join(office.ok(ONE, "status").split())
     status, _, told = office.run(ONE, "find", "nothing")
     assert (status, "node-2" in told, "node-3: not heard from yet" in told) == (1, False, True)
     assert office.nodes[OTHER].stop() == 0
-    until(lambda: missed() == ["node-2", "node-3"], 60, "the other team is missed")
+    until(lambda: missed() == ["node-2", "node-3"], "the other team is missed")
     assert "via" not in office.ok(ONE, "peers")
     assert "node-2: not heard from yet" not in office.run(ONE, "find", "nothing")[2]

@@ -21,7 +21,7 @@ def test_revoked_node_says_that_it_is_refused_but_not_while_its_peer_is_only_off
     try:
         office.cluster.start()
         office.ok(0, "offline")
-        until(lambda: revoked.status()["peers"] == 0, 20, "apart")
+        until(lambda: revoked.status()["peers"] == 0, "apart")
         time.sleep(10)  # long enough for several dials
         assert "REFUSED" not in office.ok(1, "status")
 
@@ -32,7 +32,7 @@ def test_revoked_node_says_that_it_is_refused_but_not_while_its_peer_is_only_off
             run_request(sign_run(head["network_id"], root, place, [("act", encode_act(act))], 2)),
         )
         office.ok(0, "online")
-        until(lambda: revoked.status()["refused_by"] == ["node-0"], 120, "it is refused")
+        until(lambda: revoked.status()["refused_by"] == ["node-0"], "it is refused")
         status, out, err = office.run(1, "status", "--check")
         assert status != 0
         assert "refuse this node: node-0" in " ".join((out + err).split())

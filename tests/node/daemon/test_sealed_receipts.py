@@ -38,21 +38,19 @@ def count_own_kinds(home, key):
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_receipts_in_quick_succession_share_the_keys_that_the_first_one_made(town):
     ask_many(town)
     town.carry("mia-hq", "scc-hq")
     home = open_home(Path("mia-hq").resolve())
     key, _owner = load_key_file(home.key_path, b"")
     with running("scc-hq") as addresses, running("mia-hq", peers=addresses):
-        until(lambda: count_own_kinds(home, key)["sealed"] == COUNT, 60, "the receipts", poll_s=0.2)
+        until(lambda: count_own_kinds(home, key)["sealed"] == COUNT, "the receipts", poll_s=0.2)
     assert count_own_kinds(home, key)["keys"] <= 4
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_receipts_go_before_a_backlog_whose_readings_keep_their_times(town):
     sealed_ids = ask_many(town)
     plain = town.json("add rfi to=mia-hq question=Who urgency=routine", "Tosheva")["ids"][0]
@@ -69,7 +67,7 @@ def test_receipts_go_before_a_backlog_whose_readings_keep_their_times(town):
         as_up_to_0_5 = JournalLine(read_ms, Consultation((sealed_ids[0],), "", None, "", ""), step="read")
         journal.add([as_up_to_0_5])
     with running("scc-hq") as addresses, running("mia-hq", peers=addresses):
-        until(lambda: not home.journal_path.exists() and count_own_kinds(home, key)["sealed"], 90, "all", poll_s=0.5)
+        until(lambda: not home.journal_path.exists() and count_own_kinds(home, key)["sealed"], "all", poll_s=0.5)
         rows = town.json("consultations")["rows"]
     with closing(home.open_store(readonly=True)) as storage:
         kinds = [arrived.entry.kind for arrived in load(storage).log_entries(key.public)]

@@ -12,7 +12,7 @@ from tests.support.cluster import until
 from tests.support.office import Office
 from tests.support.small_disk import small  # noqa: F401
 
-pytestmark = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
+pytestmark = [pytest.mark.live, pytest.mark.medium]
 
 
 @pytest.fixture
@@ -50,4 +50,4 @@ def test_alerts_and_their_ends_are_indexed_on_a_disk_that_has_no_room_for_the_re
     assert wanted_plates(office) == {"01A222AA", "01A444AA", "01A555AA"}, "also from an index that is being rebuilt"
 
     (office.folder / "fill").unlink()
-    until(lambda: office.run(0, "find", "01B333BB")[0] == 0, 30, "it goes on without a new entry")
+    until(lambda: office.run(0, "find", "01B333BB")[0] == 0, "it goes on without a new entry")

@@ -54,8 +54,7 @@ def test_write_into_a_displaced_store_fails(tmp_path: Path, fault: str, is_durin
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_running_node_refuses_to_write_and_saves_its_entries(tmp_path: Path) -> None:
     cluster = Cluster.found(tmp_path, 1)
     node, officer = cluster.nodes[0], cluster.officers[0]
@@ -66,7 +65,7 @@ def test_running_node_refuses_to_write_and_saves_its_entries(tmp_path: Path) -> 
         with pytest.raises(StorageError, match="deleted or replaced"):
             node.ask("prepare", key=officer.public)
         assert not passes_check(node.status())
-        until(lambda: "its entries are saved" in str(node.status()["unwell"]), 60, "the rescue")
+        until(lambda: "its entries are saved" in str(node.status()["unwell"]), "the rescue")
         node.stop()
         cluster.start()
         [bundle] = node.home.path.glob("rescued-*.bundle")

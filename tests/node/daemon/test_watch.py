@@ -7,8 +7,7 @@ from tests.support.office import Office
 from tests.support.watcher import Watcher
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_an_entry_that_is_indexed_during_a_search_is_reported_once(tmp_path, monkeypatch):
     office = Office(tmp_path, nodes=1)
     watcher = Watcher(office.nodes[0].home.path, {"words": "Watched"})
@@ -30,8 +29,7 @@ def test_an_entry_that_is_indexed_during_a_search_is_reported_once(tmp_path, mon
     assert [(line["id"], line.get("change")) for line in watcher.read_news()] == [(first, "corrected")]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_an_alert_is_reported_as_cancelled_even_if_its_cancellation_matches_too(tmp_path):
     office = Office(tmp_path, nodes=1)
     watcher = Watcher(office.nodes[0].home.path, {"words": "type:alert"})

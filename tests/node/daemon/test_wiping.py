@@ -26,7 +26,7 @@ from tests.support.cluster import Cluster, seeded, sign_run, until
 from tests.support.marked_word import MARK, marked
 from tests.support.small_disk import small  # noqa: F401  the fixture
 
-pytestmark = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
+pytestmark = [pytest.mark.live, pytest.mark.medium]
 ROOT, ADMIN = seeded("test", "mia"), seeded("wiping admin")
 
 
@@ -71,7 +71,7 @@ class LoneNode:
         assert not self.says_gone()
 
     def check_wiped_when_attested(self) -> None:
-        until(self.is_order_attested, 60, "the checkpoint")
+        until(self.is_order_attested, "the checkpoint")
         assert marked(self.node.home.path) == set()
         assert self.says_gone()
 
@@ -102,7 +102,7 @@ def test_alert_passes_a_wipe_and_a_killed_node_ends_it_before_it_attests(tmp_pat
     held_path = tmp_path / "held"
     with ThreadPoolExecutor() as pool, lone_node(tmp_path, partial(hold_wipes, held_path)) as lone:
         answer = pool.submit(lone.order, ADMIN)
-        until(held_path.exists, 60, "the wipe")
+        until(held_path.exists, "the wipe")
         lone.check_alerts_pass_and_checkpoints_wait()
         assert not answer.done(), "whoever gave the order is answered when the text is gone"
         lone.node.kill()
@@ -128,4 +128,4 @@ def test_wipe_that_finds_no_room_holds_only_checkpoints_and_ends_when_there_is_r
         lone.check_alerts_pass_and_checkpoints_wait()
         filler.unlink()
         lone.check_wiped_when_attested()
-        until(lambda: not lone.node.status()["unwell"], 60, "status says that all is well")
+        until(lambda: not lone.node.status()["unwell"], "status says that all is well")

@@ -19,8 +19,7 @@ def others(fleet: Fleet, number: int) -> set[int]:
     return set(range(len(fleet.keys))) - {number}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_each_of_forty_nodes_has_few_links_and_knows_of_all_until_one_is_gone() -> None:
     fleet = Fleet(40)
     fleet.run(20)
@@ -33,8 +32,7 @@ def test_each_of_forty_nodes_has_few_links_and_knows_of_all_until_one_is_gone() 
     assert fleet.reached(7) == set()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_halves_that_each_have_links_enough_find_together_over_the_one_pair_that_can() -> None:
     fleet = Fleet(20)
     fleet.cut(lambda one, other: one % 2 == other % 2)
@@ -46,8 +44,7 @@ def test_halves_that_each_have_links_enough_find_together_over_the_one_pair_that
     assert all(fleet.reached(number) == others(fleet, number) for number in range(20))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_metered_node_keeps_one_link_takes_another_where_it_fails_and_hears_little() -> None:
     fleet = Fleet(12, {0: 1})
     fleet.run(20)
@@ -93,8 +90,7 @@ def test_the_nodes_in_the_settings_are_dialled_first_and_in_their_order() -> Non
     assert fleet.peers(0) == {3}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("there", [3, 39])
 def test_neither_known_nodes_that_are_gone_nor_many_that_never_answer_keep_a_vehicle_from_a_link(there: int) -> None:
     fleet = Fleet(40, {0: 1})
@@ -135,8 +131,7 @@ def test_a_node_that_vehicles_fill_keeps_its_way_to_the_others() -> None:
     assert (fleet.made, fleet.reached(0)) == (made, others(fleet, 0))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_the_258th_node_is_let_in_by_a_node_whose_peers_have_no_other_link() -> None:
     fleet = Fleet(258, dict.fromkeys(range(1, 258), 1))
     fleet.run(6, 2)

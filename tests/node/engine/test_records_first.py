@@ -72,8 +72,7 @@ def logs_asked_for(wire: Wire) -> set[bytes]:
 
 
 @pytest.mark.parametrize("released", ["neither", "sender", "receiver"])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_records_come_first_if_either_end_knows_the_rule(released: str, monkeypatch: pytest.MonkeyPatch) -> None:
     if released == "sender":
         monkeypatch.setattr(Peer, "owes_last", lambda *_: False)
@@ -89,8 +88,7 @@ def test_records_come_first_if_either_end_knows_the_rule(released: str, monkeypa
     assert kinds_by_arrival(wire.ledgers[NEWCOMER]) == expected
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_entries_are_reported_as_missing_until_the_last_checkpoint_is_here() -> None:
     wire, stages = lived_wire(), set()
     source, ledger = wire.ledgers
@@ -114,8 +112,7 @@ def two_senders() -> Wire:
     return wire
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_second_sender_is_asked_for_checkpoints_only_when_the_first_has_sent_the_records() -> None:
     wire = two_senders()
     wire.wait(5_000)
@@ -136,8 +133,7 @@ def test_checkpoints_do_not_wait_for_records_that_do_not_come(monkeypatch: pytes
     assert kinds_by_arrival(wire.ledgers[NEWCOMER]) == ["checkpoint"] * CHECKPOINT_COUNT
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_checkpoints_stay_missing_while_records_trickle_in_and_do_not_wait_for_ever() -> None:
     wire = two_senders()
     source, ledger, _other = wire.ledgers

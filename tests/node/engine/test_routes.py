@@ -45,8 +45,7 @@ def test_a_node_is_heard_through_a_third_soon_after_the_direct_link_is_lost() ->
     assert heard(fleet, 0) == {1, 2}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_an_idle_link_costs_under_10_kb_an_hour_while_other_teams_come_and_go(monkeypatch: pytest.MonkeyPatch) -> None:
     fleet, sizes = with_offices(1), list[int]()
     fleet.run(3600, 5)

@@ -41,8 +41,7 @@ def test_names_that_hide_mislead_or_do_not_fit_are_changed(name: str, safe: str)
 
 @seed(16)
 @given(st.one_of(st.sampled_from(TRICKS), st.text(max_size=300)), st.sampled_from(["", ".", " ", ".jpg", "/"]))
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_whatever_is_written_becomes_a_name_that_any_file_system_takes(name: str, end: str) -> None:
     safe = safe_name(name + end)
     assert 0 < len(safe.encode()) <= NAME_BYTES_MAX

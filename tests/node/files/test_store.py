@@ -85,8 +85,7 @@ def test_list_that_is_none_is_refused(source: FileStore, listed: bytes) -> None:
         source.missing(source.save(listed))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_file_is_fetched_from_several_peers_each_chunk_once(source: FileStore, tmp_path: Path) -> None:
     (tmp_path / "in").write_bytes(content(9))
     known, _, whole = source.add_file(tmp_path / "in")
@@ -176,8 +175,7 @@ class SlowNet:
         pytest.fail("it did not come")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("number", range(6))
 def test_each_chunk_comes_once_and_few_are_held_however_slow_the_disk(
     source: FileStore, tmp_path: Path, number: int
@@ -259,8 +257,7 @@ def test_files_that_nobody_has_do_not_stand_in_the_way(source: FileStore, tmp_pa
     assert net.exchange.fetch(known) == (0, 4)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_peer_that_has_nothing_is_not_flooded_with_questions(source: FileStore, tmp_path: Path) -> None:
     """A node ends the link to whoever sends it 60,000 messages in 30 s."""
     net = Net(tmp_path / "target", {PEERS[0]: source})
@@ -336,8 +333,7 @@ def test_file_that_is_deleted_for_good_is_wanted_no_longer_and_what_comes_of_it_
     net.store.write_out(other, whole, tmp_path / "out")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_more_is_asked_at_a_time_only_while_chunks_come_quickly(
     source: FileStore,
     tmp_path: Path,

@@ -46,8 +46,7 @@ def world() -> World:
     return found
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_an_import_makes_way_and_comes_to_an_end(
     world: World, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:  # fmt: skip
@@ -125,8 +124,7 @@ def test_one_import_is_enough_in_any_order_and_counts_each_entry_once(world: Wor
     assert (answer["admitted"], answer["duplicates"], answer["set_aside"]) == (16, 0, {})
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_rounds_are_bounded_and_what_is_left_is_reported(world: World, tmp_path: Path) -> None:
     root = world.key("scc")
     world.write(root, [("note", b"\x80", ())] * 70)

@@ -63,8 +63,7 @@ def three_hours_ahead() -> None:
     time.time_ns = lambda: right() + 3 * HOUR_MS * 10**6
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_check_fails_for_a_node_that_is_stopped_cut_off_or_hangs(
     three: Cluster, typed: Typed, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -118,33 +117,32 @@ def test_check_of_a_stopped_node_builds_no_index(three: Cluster, typed: Typed, m
     assert json.loads(typed(node, "status", "--json")[1])["records"] == 20
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_peers_shows_what_each_node_lacks_and_what_is_wrong_with_it(three: Cluster, typed: Typed) -> None:
     node, ahead, away = three.nodes
     ahead.before = three_hours_ahead
     three.start()
-    until(lambda: "outvoted': True" in str(ahead.status()["clock"]), 30, "it hears the others' clocks")
+    until(lambda: "outvoted': True" in str(ahead.status()["clock"]), "it hears the others' clocks")
     assert ends(typed, ahead) == (0, 1)
-    until(lambda: seen(node, ahead)["troubles"] == ["clock"] and seen(node, away)["troubles"] == [], 30, "they tell")
-    until(lambda: not node.status()["clock"]["outvoted"], 30, "both clocks are heard")  # type: ignore[call-overload,index]
+    until(lambda: seen(node, ahead)["troubles"] == ["clock"] and seen(node, away)["troubles"] == [], "they tell")
+    until(lambda: not node.status()["clock"]["outvoted"], "both clocks are heard")  # type: ignore[call-overload,index]
     assert ends(typed, node) == (0, 0), "another's clock is not this node's fault"
 
     three.write(node, three.officers[0], [seizure(1)])
     written_ms = time.time_ns() // 10**6
-    until(lambda: three.converged() and seen(node, away)["lacks"]["entries"] == 0, 30, "it has all, and attests none")
+    until(lambda: three.converged() and seen(node, away)["lacks"]["entries"] == 0, "it has all, and attests none")
     mark = away.home.mark_path
     mark.rename(mark.with_suffix(".away"))
-    until(lambda: seen(node, away)["troubles"] == ["signing"], 30, "it tells of its trouble")
+    until(lambda: seen(node, away)["troubles"] == ["signing"], "it tells of its trouble")
     assert "node-2: its key cannot sign" in typed(node, "peers")[1]
     mark.with_suffix(".away").rename(mark)
-    until(lambda: seen(node, away)["troubles"] == [], 30, "it tells that this is over")
+    until(lambda: seen(node, away)["troubles"] == [], "it tells that this is over")
     mark.unlink()
-    until(lambda: seen(node, away)["troubles"] == ["signing"], 30, "it tells again")
-    until(lambda: (seen(node, away)["same_ms"] or 0) > written_ms, 30, "they have compared")
+    until(lambda: seen(node, away)["troubles"] == ["signing"], "it tells again")
+    until(lambda: (seen(node, away)["same_ms"] or 0) > written_ms, "they have compared")
 
     away.stop()
-    until(lambda: not seen(node, away)["up"], 30, "the link ends")
+    until(lambda: not seen(node, away)["up"], "the link ends")
     written_ms = time.time_ns() // 10**6
     three.write(node, three.officers[0], [seizure(2), seizure(3)])
     lacks = seen(node, away)["lacks"]
@@ -153,20 +151,19 @@ def test_peers_shows_what_each_node_lacks_and_what_is_wrong_with_it(three: Clust
     assert not seen(node, away)["refused"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_full_disk_is_told_until_there_is_room_though_nobody_writes(three: Cluster, small: Path) -> None:  # noqa: F811
     node, full, _ = three.nodes
     full.home = Home(shutil.copytree(full.home.path, small / "home", ignore=lambda *_: ["store"]), full.home.settings)
     full.home.mark_path.unlink()
     Mark.open(full.home.mark_path, full.key.public).adopt(0, None)
     three.start([node, full])
-    until(lambda: seen(node, full)["troubles"] == [] and seen(node, full)["lacks"]["entries"] == 0, 30, "it is well")
+    until(lambda: seen(node, full)["troubles"] == [] and seen(node, full)["lacks"]["entries"] == 0, "it is well")
     with pytest.raises(OSError, match="No space"):
         (small / "fill").write_bytes(bytes(shutil.disk_usage(small).total))
     three.write(node, three.officers[0], [seizure(1)])
-    until(lambda: bool(full.status()["crowded"]) and "disk" in seen(node, full)["troubles"], 30, "it tells")
+    until(lambda: bool(full.status()["crowded"]) and "disk" in seen(node, full)["troubles"], "it tells")
     assert full.status()["records"] == 0
     assert seen(node, full)["lacks"]["entries"] >= 1  # the node may have announced its address or program since
     (small / "fill").unlink()
-    until(lambda: full.status()["records"] == 1 and seen(node, full)["troubles"] == [], 30, "it has room again")
+    until(lambda: full.status()["records"] == 1 and seen(node, full)["troubles"] == [], "it has room again")

@@ -12,8 +12,7 @@ from tests.support.office import Office
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_officers_work_on_and_status_names_the_mistake(tmp_path: Path) -> None:
     office = Office(tmp_path, 1)
     home = office.nodes[0].home

@@ -49,8 +49,7 @@ def cluster(tmp_path: Path) -> Cluster:
     return Cluster.found(tmp_path, 1, 2, agencies=("mia", "scc"))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_answers_name_what_is_held_back_also_after_a_restart(cluster: Cluster) -> None:
     home = limited(cluster.nodes[0].home, 6)
     with closing(open_direct(home)) as node:
@@ -72,8 +71,7 @@ def test_answers_name_what_is_held_back_also_after_a_restart(cluster: Cluster) -
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_watch_says_that_entries_are_held_back(tmp_path: Path) -> None:
     cluster = Cluster.found(tmp_path, 1, 2, agencies=("mia", "scc"), store_mib_max=6)
     home, errors = cluster.nodes[0].home, tmp_path / "errors"
@@ -87,14 +85,13 @@ def test_watch_says_that_entries_are_held_back(tmp_path: Path) -> None:
     cluster.start()
     with errors.open("w") as stream, subprocess.Popen(command, stderr=stream) as watch:
         try:
-            until(lambda: "holds back entries from scc" in errors.read_text(), 30, "it warns")
+            until(lambda: "holds back entries from scc" in errors.read_text(), "it warns")
         finally:
             watch.kill()
             cluster.stop()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_the_index_stops_at_the_limit_and_goes_on_when_it_is_raised(cluster: Cluster) -> None:
     home = cluster.nodes[0].home
     with closing(open_direct(home)) as node:

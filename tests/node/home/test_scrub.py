@@ -45,8 +45,7 @@ def is_gone(office: Office, text: str) -> bool:
     return f"erased on {count} of {count} nodes" in office.run(0, "erased", text)[1]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_nothing_yields_an_erased_word(tmp_path: Path) -> None:
     """Written, attached, commented by another agency, read, exported; one of eleven nodes is off when it is erased."""
     office = Office(tmp_path, nodes=11)
@@ -56,18 +55,18 @@ def test_nothing_yields_an_erased_word(tmp_path: Path) -> None:
     try:
         chiefs = certify_chiefs(office)
         record = office.write(0, "add", "case", f"title={MARK} is in Termez", "handling.tlp=AMBER", by=0)
-        until(office.cluster.converged, 60, "all hold the record")
+        until(office.cluster.converged, "all hold the record")
         long = f"{MARK} again, and so much more that all of it is packed. " * 50
         step = office.write(1, "comment", record, long, by=1)
         file.write_text(f"{MARK} in a file " * 30_000)
         office.ok(0, "attach", record, file, by=0)
-        until(office.cluster.converged, 60, "all hold the same")
+        until(office.cluster.converged, "all hold the same")
         for at in (1, 10):
             office.ok(at, "fetch", record, *WHY)
             assert MARK in office.ok(at, "show", record, *WHY)
         office.ok(0, "export", old, *WHY)
         for node in office.nodes:
-            until(partial(has_all, node), 60, "it is in the store and the index", poll_s=0.2)
+            until(partial(has_all, node), "it is in the store and the index", poll_s=0.2)
         assert MARK.encode() in mark_path(office.keys[0]).read_bytes()
 
         away.stop()
@@ -76,13 +75,13 @@ def test_nothing_yields_an_erased_word(tmp_path: Path) -> None:
         assert "data.mdb" in marked(office.nodes[0].home.path)
         assert "erased" in office.ok(0, *words, by=chiefs[1])
         office.cluster.start([away])
-        until(office.cluster.converged, 60, "one ledger")
+        until(office.cluster.converged, "one ledger")
         for at in (1, 10):
             office.ok(at, "import", old)
         for node in office.nodes:
-            until(lambda node=node: not marked(node.home.path), 60, "nothing is left", poll_s=0.2)  # type: ignore[misc]
+            until(lambda node=node: not marked(node.home.path), "nothing is left", poll_s=0.2)  # type: ignore[misc]
         for text in (record, step):  # long before the next checkpoint is due
-            until(partial(is_gone, office, text), 60, "all say that it is gone there", poll_s=0.2)
+            until(partial(is_gone, office, text), "all say that it is gone there", poll_s=0.2)
         for by in (0, 1):
             office.run(by, "news", by=by)
     finally:
@@ -95,8 +94,7 @@ def test_nothing_yields_an_erased_word(tmp_path: Path) -> None:
         assert "SOUND" in office.ok(0, "audit", node.home.path, "--charter", node.home.charter_path).upper()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_sealed_file_goes_with_its_step_where_that_could_be_read(tmp_path: Path) -> None:
     office = Office(tmp_path)
     file = tmp_path / "photo.txt"
@@ -113,42 +111,40 @@ def test_a_sealed_file_goes_with_its_step_where_that_could_be_read(tmp_path: Pat
         office.ok(0, "attach", record, file, by=0)
         other = office.write(0, "add", "case", "title=plain", by=0)
         office.ok(0, "attach", other, plain, by=0)
-        until(office.cluster.converged, 60, "both hold it")
+        until(office.cluster.converged, "both hold it")
         for known in (record, other):
             office.ok(1, "fetch", known, by=0)
         assert [len(chunks(node)) for node in office.nodes] == [6, 6]
         for by in chiefs:
             office.ok(0, "erase", record, "--reason", "asked for", "--yes", by=by)
         for node in office.nodes:
-            until(lambda node=node: len(chunks(node)) == 2, 60, "it is deleted")  # type: ignore[misc]
+            until(lambda node=node: len(chunks(node)) == 2, "it is deleted")  # type: ignore[misc]
         assert [office.run(at, "fetch", other)[0] for at in (0, 1)] == [0, 0], "the other file stays"
     finally:
         office.cluster.stop()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_running_node_keeps_its_sealed_file_for_a_second_step_that_it_reads(tmp_path: Path) -> None:
     [case] = (one for one in valid("erasing") if one["name"].endswith("one that it reads: it goes with the last"))
     key, file = SigningKey(bytes.fromhex(case["seed"])), bytes.fromhex(case["attached_here"][0][0])
     node = Node("post", new_home(tmp_path, key), key, 0)
     node.start()
     try:
-        until(lambda: node.home.socket_path.exists() and node.status(), 60, "it runs")
+        until(lambda: node.home.socket_path.exists() and node.status(), "it runs")
         *earlier, last = case["bundles"]
         take_in(node.home, earlier[0])
         store = files_of(node.home, case)  # not before: a node that starts notes all steps
         take_in(node.home, earlier[1])
-        until(lambda: len(store.steps().get(file, ())) != 1, 60, "it has decided")
+        until(lambda: len(store.steps().get(file, ())) != 1, "it has decided")
         assert store.is_whole(file)
         take_in(node.home, last)
-        until(lambda: not chunks(node), 60, "it is deleted")
+        until(lambda: not chunks(node), "it is deleted")
     finally:
         node.kill()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_person_sees_what_goes_and_a_second_one_lets_it_go(network: Network) -> None:  # noqa: F811
     known = network.write("tosheva", "add", "case", f"title={MARK}")
     other = network.write("tosheva", "add", "case", "title=another")
@@ -195,8 +191,7 @@ def test_a_person_sees_what_goes_and_a_second_one_lets_it_go(network: Network) -
     assert network.run("--home", "mia", "erased", known, secret=None)["state"] == "erased"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_all_that_a_revoked_key_wrote_goes_by_one_command(network: Network) -> None:  # noqa: F811
     good = network.write("tosheva", "add", "case", "title=honest work")
     for number in range(3):

@@ -63,8 +63,7 @@ def held(node: Node, key: PublicKey) -> int:
     return count
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_node_with_a_damaged_block_serves_and_finds_all_else(two: Cluster) -> None:
     first, second = two.nodes
     hurt, sound = (officer.public for officer in two.officers)
@@ -76,8 +75,8 @@ def test_node_with_a_damaged_block_serves_and_finds_all_else(two: Cluster) -> No
     start = damage(first, hurt, EACH // 2)
     two.start()
     first.ask("submit", key=step.key, seq=step.seq, prev=step.prev, rows=list(step.rows))
-    until(lambda: (held(second, hurt), held(second, sound)) == (start, EACH + 1), 30, "all that can be read")
-    until(lambda: first.status()["projected"] == first.status()["arrived"], 30, "the index")
+    until(lambda: (held(second, hurt), held(second, sound)) == (start, EACH + 1), "all that can be read")
+    until(lambda: first.status()["projected"] == first.status()["arrived"], "the index")
     assert "the store is damaged" in str(first.status()["failure"])
     found = first.ask("find", words="report", limit=1000)
     assert isinstance(found, dict)
@@ -86,8 +85,7 @@ def test_node_with_a_damaged_block_serves_and_finds_all_else(two: Cluster) -> No
     assert found["unreadable"] == 1000 - len(found["hits"])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_what_follows_a_damaged_block_is_taken_and_its_author_is_told_here(two: Cluster) -> None:
     first, second = two.nodes
     hurt, sound = two.officers
@@ -99,13 +97,12 @@ def test_what_follows_a_damaged_block_is_taken_and_its_author_is_told_here(two: 
     two.write(second, hurt, [seizure(10**6)])
     two.write(first, sound, [seizure(10**6 + 1)])
     for node in two.nodes:
-        until(lambda node=node: held(node, hurt.public) == held(node, sound.public) == EACH + 1, 30, "both")
-    until(two.converged, 30, "equal roots")
+        until(lambda node=node: held(node, hurt.public) == held(node, sound.public) == EACH + 1, "both")
+    until(two.converged, "equal roots")
     assert second.status()["failure"] is None
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_run_that_joins_what_cannot_be_read_is_set_aside_and_the_next_is_taken(two: Cluster) -> None:
     first, (hurt, sound) = two.nodes[0], two.officers
     with closing(open_lmdb(first.home.store_path)) as storage:
@@ -120,8 +117,7 @@ def test_run_that_joins_what_cannot_be_read_is_set_aside_and_the_next_is_taken(t
     assert outcome.new == [LogSpan(sound.public, EACH, 1)]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_export_of_a_damaged_store_holds_what_can_be_read_and_replaces_nothing(
     two: Cluster, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

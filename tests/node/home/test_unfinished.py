@@ -39,8 +39,7 @@ def states_at_each_sync(town: Town, line: str, folder: str, at: str) -> Iterator
             yield
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("line", [INIT, f"restore copy {NODE}"])
 def test_new_node_is_complete_or_can_be_made_again(town: Town, line: str) -> None:
     town.ok("copy copy")
@@ -74,8 +73,7 @@ def test_init_deletes_neither_a_key_that_has_signed_nor_one_that_it_did_not_make
     assert Path("mia-hq", SETTINGS).exists()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_backup_removes_what_an_interrupted_one_left(town: Town) -> None:
     for _ in states_at_each_sync(town, "backup copies", "copies", at="mia-hq"):
         town.ok("backup copies")

@@ -48,8 +48,7 @@ def made() -> Iterator[Callable[[Cluster], Cluster]]:
         cluster.stop()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_what_is_on_a_full_disk_or_a_read_only_one_is_read(
     small: Path,  # noqa: F811
     capsys: pytest.CaptureFixture[str],
@@ -92,7 +91,7 @@ def test_what_is_on_a_full_disk_or_a_read_only_one_is_read(
     (small / "fill").unlink()
     assert FULL not in str(node.status()["unwell"])
     cluster.write(node, cluster.officers[0], [seizure(11)])
-    until(lambda: node.status()["projected"] == node.status()["arrived"], 30, "the index")
+    until(lambda: node.status()["projected"] == node.status()["arrived"], "the index")
     cluster.stop()
     found = run("find", "report")[1]
 
@@ -106,8 +105,7 @@ def test_what_is_on_a_full_disk_or_a_read_only_one_is_read(
     assert READ_ONLY in err
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_the_index_leaves_room_for_those_who_write(small: Path, capsys: pytest.CaptureFixture[str]) -> None:  # noqa: F811
     """Else a flood fills the disk after all: its index comes after it."""
     cluster = Cluster.found(small, nodes=1, officers=1, checkpoint_s=0)
@@ -123,8 +121,7 @@ def test_the_index_leaves_room_for_those_who_write(small: Path, capsys: pytest.C
     assert main(find) == 0
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_node_whose_store_is_gone_gets_it_back(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], made: Callable[[Cluster], Cluster]
 ) -> None:
@@ -133,8 +130,8 @@ def test_a_node_whose_store_is_gone_gets_it_back(
     other, node = cluster.nodes
     cluster.start()
     cluster.write(node, cluster.officers[0], [seizure(number) for number in range(20)])
-    until(lambda: Mark.open(node.home.mark_path, node.key.public).seq is not None, 30, "something signed")
-    until(lambda: written(node) and cluster.converged(), 30, "the same at both")  # what only it had would be lost
+    until(lambda: Mark.open(node.home.mark_path, node.key.public).seq is not None, "something signed")
+    until(lambda: written(node) and cluster.converged(), "the same at both")  # what only it had would be lost
     cluster.stop()
     signed = Mark.open(node.home.mark_path, node.key.public).seq
     assert signed is not None
@@ -150,25 +147,24 @@ def test_a_node_whose_store_is_gone_gets_it_back(
     with pytest.raises(BusyError, match="other nodes; try again when"):
         cluster.write(node, cluster.officers[0], [seizure(20)])
     cluster.start([other], linked=False)
-    until(lambda: not node.status()["unwell"], 60, "its store back")
-    until(cluster.converged, 30, "the same at both")
+    until(lambda: not node.status()["unwell"], "its store back")
+    until(cluster.converged, "the same at both")
     cluster.write(node, cluster.officers[0], [seizure(21)])
-    until(lambda: (Mark.open(node.home.mark_path, node.key.public).seq or 0) > signed, 30, "a checkpoint of its own")
+    until(lambda: (Mark.open(node.home.mark_path, node.key.public).seq or 0) > signed, "a checkpoint of its own")
     assert not other.status()["forks"]
 
-    until(lambda: written(node) and cluster.converged(), 30, "nothing more to write")
+    until(lambda: written(node) and cluster.converged(), "nothing more to write")
     data = node.home.store_path / "data.mdb"
     os.truncate(data, data.stat().st_size // 8192 * 4096)  # what is read there now ends a process by a signal
     with suppress(HamkorError):
         node.ask("find", words="report")
-    until(lambda: begun_again(node) and not node.status()["unwell"], 60, "the same process, and all of its store")
+    until(lambda: begun_again(node) and not node.status()["unwell"], "the same process, and all of its store")
     assert node.process is not None
     assert node.process.poll() is None
-    until(cluster.converged, 30, "the same at both")
+    until(cluster.converged, "the same at both")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("begins", [None, bytes(8192)])  # nothing is in the file; its first pages are zeros
 def test_a_store_that_cannot_be_opened_comes_back(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], made: Callable[[Cluster], Cluster], begins: bytes | None
@@ -177,7 +173,7 @@ def test_a_store_that_cannot_be_opened_comes_back(
     node = cluster.nodes[1]
     cluster.start()
     cluster.write(node, cluster.officers[0], [seizure(number) for number in range(20)])
-    until(cluster.converged, 30, "the same at both")
+    until(cluster.converged, "the same at both")
     assert node.stop() == 0
     with (node.home.store_path / "data.mdb").open("r+b") as file:
         if begins is None:
@@ -187,7 +183,7 @@ def test_a_store_that_cannot_be_opened_comes_back(
     assert main(["--home", str(node.home.path), "find", "report"]) == HomeError.exit_code
     assert "is missing; start the node" in capsys.readouterr().err
     cluster.start([node])
-    until(lambda: not node.status()["unwell"] and cluster.converged(), 60, "all that was in it")
+    until(lambda: not node.status()["unwell"] and cluster.converged(), "all that was in it")
 
 
 def test_a_store_of_another_version_is_to_be_exported_and_accuses_nobody(
@@ -204,8 +200,7 @@ def test_a_store_of_another_version_is_to_be_exported_and_accuses_nobody(
         assert not out
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_lost_store_comes_back_while_others_write_without_pause(
     tmp_path: Path, made: Callable[[Cluster], Cluster]
 ) -> None:
@@ -214,7 +209,7 @@ def test_a_lost_store_comes_back_while_others_write_without_pause(
     node = cluster.nodes[2]
     cluster.fill(cluster.nodes[0], 2000)
     cluster.start()
-    until(lambda: written(node) and cluster.converged(), 30, "the same everywhere")
+    until(lambda: written(node) and cluster.converged(), "the same everywhere")
     signed = Mark.open(node.home.mark_path, node.key.public).seq
     assert signed is not None
     assert node.stop() == 0
@@ -230,14 +225,14 @@ def test_a_lost_store_comes_back_while_others_write_without_pause(
         writer.start()
     try:
         cluster.start([node])
-        took_s = until(lambda: not node.status()["unwell"], 30, "its store back")
-        until(lambda: (Mark.open(node.home.mark_path, node.key.public).seq or 0) > signed, 30, "it signs")
+        took_s = until(lambda: not node.status()["unwell"], "its store back")
+        until(lambda: (Mark.open(node.home.mark_path, node.key.public).seq or 0) > signed, "it signs")
     finally:
         ended.set()
         for writer in writers:
             writer.join()
     assert took_s < 30
-    until(cluster.converged, 30, "the same everywhere")
+    until(cluster.converged, "the same everywhere")
     assert not node.status()["forks"]
 
 
@@ -272,8 +267,7 @@ def begun_again(node: Node) -> bool:
     return True
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(("count", "sector"), [(3000, 0.4), (600, 0.3), (600, 0.6)])  # in blocks, and among new rows
 def test_what_stood_in_a_bad_sector_is_lost_and_nothing_else(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, count: int, sector: float
@@ -304,8 +298,7 @@ def test_what_stood_in_a_bad_sector_is_lost_and_nothing_else(
     assert ids == after
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_copy_of_a_running_home_accuses_nobody(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], made: Callable[[Cluster], Cluster]
 ) -> None:

@@ -11,7 +11,7 @@ import hamkor
 from keys.errors import BusyError, StorageError
 from ledger.search.sqlite.projection import Projection
 from node.client.connection import _Direct
-from tests.support.cluster import HANGS_S, until
+from tests.support.cluster import until
 from tests.support.library_network import ALERT, SEIZURE, carry, run, run_json
 from tests.support.library_network import net as net
 
@@ -20,8 +20,7 @@ def kinds_of(notices):
     return {notice.kind: notice.records for notice in notices if notice.kind}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_library_and_json_get_the_findings_of_the_terminal(net):
     mia, scc = net.client("mia"), net.client("scc")
     report, alert = mia.add("seizure", SEIZURE).id, mia.add("alert", ALERT).id
@@ -41,8 +40,7 @@ def test_library_and_json_get_the_findings_of_the_terminal(net):
     assert kinds_in_json("add", "seizure", *twin) == {"second_report": [report]}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_script_is_warned_of_what_a_person_is(net):
     client = net.client("scc")
     seizure = client.add("seizure", SEIZURE).id
@@ -52,8 +50,7 @@ def test_a_script_is_warned_of_what_a_person_is(net):
     assert [notice for notice in alert.notices if "30B123CA: only in the text" in notice]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_correction_shows_and_changes_only_what_it_names(net):
     client = net.client("scc")
     record = client.add("vehicle", {"plate": "01A777BC", "make": "MAN", "colour": "oq"}).id
@@ -66,8 +63,7 @@ def test_a_correction_shows_and_changes_only_what_it_names(net):
     assert (client.get(record)["status"], client.get(record)["retracted"]) == ("retracted", "a mistake")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_numbers_and_times_are_signed_as_the_program_means_them(net):
     amounts = {"heroin": Decimal("3.200"), "opium": 1.234, "cocaine": 0.1 + 0.2, "hashish": 5.0, "amphetamine": 7}
     grams = {"heroin": 3200, "opium": 1234, "cocaine": 300, "hashish": 5000, "amphetamine": 7000}
@@ -80,8 +76,7 @@ def test_numbers_and_times_are_signed_as_the_program_means_them(net):
     assert not {"place", "narrative"} & client.find("type:seizure")[0]["fields"].keys()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_what_cannot_be_signed_is_refused_with_its_cause(net):
     client, endless = net.client("scc"), []
     endless.append(endless)
@@ -105,8 +100,7 @@ def test_what_cannot_be_signed_is_refused_with_its_cause(net):
     assert len(client.find("type:seizure")) == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_get_says_none_only_if_the_node_has_no_such_entry(net):
     mia, scc = net.client("mia"), net.client("scc")
     sealed = mia.add("vehicle", {"plate": "01A777BC"}, to="mia").id
@@ -156,8 +150,7 @@ def test_a_program_is_told_at_once_of_a_gap_that_waiting_cannot_close(net, monke
     assert "must_run" in caught.value.doubts
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_failure_says_whether_the_entry_is_signed(net, monkeypatch):
     def fail(*_arguments, **_fields):
         raise BusyError("the node has stopped")
@@ -186,8 +179,7 @@ def test_a_failure_says_whether_the_entry_is_signed(net, monkeypatch):
     assert [client.get(id_)["fields"]["plate"] for id_ in kept_in_json["signed_ids"]] == ["01A444AA"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_logged_reading_does_not_make_a_refused_write_look_signed(net):
     client = net.client("scc", why="case 7")
     record = client.add("vehicle", {"plate": "01A777BC", "handling": {"tlp": "AMBER"}}, to=["scc"]).id
@@ -196,8 +188,7 @@ def test_a_logged_reading_does_not_make_a_refused_write_look_signed(net):
     assert not caught.value.is_signed
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_feed_shares_its_records_with_an_import_of_the_same_source(net):
     client = net.client("scc")
     (table := net.folder / "register.csv").write_text("no,plate\n1,01A111AA\n2,01A222AA\n")
@@ -231,8 +222,7 @@ def test_feed_refuses_bad_rows_and_a_register_that_is_cut_off(net):
     assert client.feed("vehicle", cut_off, source="register", whole=True, to=["mia"], expect=5).retracted == 5
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_program_can_write_while_it_follows_the_changes_of_a_stopped_node(net):
     client = net.client("scc")
     record = client.add("vehicle", {"plate": "01A777BC"}, to=["scc program"]).id
@@ -242,8 +232,7 @@ def test_a_program_can_write_while_it_follows_the_changes_of_a_stopped_node(net)
     assert [row["id"] for row in page["rows"]] == [record]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_audit_returns_only_for_a_sound_ledger(net):
     net.client("scc").add("vehicle", {"plate": "01A777BC"})
     run(net, "scc", "export", bundle := net.folder / "ledger.bundle", has_key=False)
@@ -258,8 +247,7 @@ def test_audit_returns_only_for_a_sound_ledger(net):
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_network_carries_records_through_an_outage_and_attests_a_proof(net):
     net.start()
     net.stop("mia")
@@ -275,6 +263,6 @@ def test_network_carries_records_through_an_outage_and_attests_a_proof(net):
             return net.client("mia").prove(record, proof).id == record
         return False
 
-    until(prove, HANGS_S, "both agencies attest the record", poll_s=1)
+    until(prove, "both agencies attest the record", poll_s=1)
     proven = hamkor.verify(proof, charter=net.charter)
     assert (proven.id, proven.fields["vehicles"], proven.attested_by) == (record, ["75K482MA"], ("mia", "scc"))

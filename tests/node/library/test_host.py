@@ -95,8 +95,7 @@ def test_a_call_leaves_the_clock_of_an_exercise_in_the_same_process(net, tmp_pat
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_the_process_of_a_host_stays_as_it_was(tmp_path):
     finished = run_python(tmp_path, "-c", HOST)
     assert finished.returncode == 0, finished.stderr

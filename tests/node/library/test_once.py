@@ -24,8 +24,7 @@ def list_ids_with(net, on, text):
 
 
 @pytest.mark.crash
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_killing_the_program_at_any_stage_neither_loses_nor_doubles_a_write(net):
     client = net.client("scc")
     on = client.add("vehicle", {"plate": "01A777BC"}).id
@@ -47,7 +46,7 @@ def test_killing_the_program_at_any_stage_neither_loses_nor_doubles_a_write(net)
 @pytest.mark.crash
 @pytest.mark.live
 @pytest.mark.slow
-@pytest.mark.parametrize("kind", [pytest.param("step", marks=pytest.mark.ci), "record", "sealed record"])
+@pytest.mark.parametrize("kind", [pytest.param("step", marks=pytest.mark.medium), "record", "sealed record"])
 def test_killing_the_node_at_any_stage_neither_loses_nor_doubles_a_write(net, kind):
     client = net.client("scc")
     on = client.add("vehicle", {"plate": "01A777BC"}).id
@@ -80,8 +79,7 @@ def test_name_that_was_used_on_one_record_does_not_swallow_the_same_step_on_anot
         client.step(second, "comment", {"text": "Seen"}, once="1")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_name_stands_for_one_content_of_one_key_at_every_node(net):
     client = net.client("scc")
     fields = {"title": "Burgut", "narrative": "Lochin"}
@@ -131,8 +129,7 @@ def test_an_erased_record_is_not_written_again_and_a_total_says_that_it_is_gone(
     assert [notice for notice in client.stats().notices if "records since erased" in notice]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_node_that_was_restored_from_an_older_copy_gets_no_second_record(net):
     client, store = net.client("scc"), net.home("scc") / "store/data.mdb"
     shutil.copy(store, older := net.folder / "older")

@@ -11,8 +11,7 @@ def add_person(client, name):
     return client.add("person", {"names": [{"name": name}], "date_of_birth": "1979"})
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_look_up_has_the_records_of_a_joined_person(net):
     mia, scc = net.client("mia"), net.client("scc")
     theirs, alert = add_person(scc, "Nazarov Firuz").id, scc.add("alert", {**ALERT, "targets": ["Nazarov Firuz"]}).id

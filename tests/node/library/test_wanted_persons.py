@@ -11,8 +11,7 @@ def list_warnings(written):
     return {notice.kind: notice.records for notice in written.notices if notice.kind.endswith("wanted")}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_suspect_is_wanted_or_possibly_wanted_by_the_comparison_of_persons(net):
     client = net.client("mia")
     alert = client.add("alert", ALERT | {"targets": ["Бобоев Рустам Алиевич, 05.07.1975 г.р.", "01A777BC"]}).id

@@ -46,8 +46,7 @@ def test_modules_of_two_pythons_lie_side_by_side_and_a_clash_is_refused(tmp_path
 
 
 @pytest.mark.skipif(which("dpkg-deb") is None, reason="needs dpkg-deb")
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_same_folder_gives_the_same_bytes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("SOURCE_DATE_EPOCH", "1700000000")
     built = []
@@ -61,8 +60,7 @@ def test_same_folder_gives_the_same_bytes(tmp_path: Path, monkeypatch: pytest.Mo
     assert "python3 (>= 3.11), python3 (<< 3.16)" in depends
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.skipif(which("dpkg-deb") is None, reason="needs dpkg-deb")
 def test_deb_has_the_docs_man_page_completion_and_licences_where_debian_looks(tmp_path: Path) -> None:
     bundled = {

@@ -40,8 +40,7 @@ def test_checkout_adds_its_commit_count_and_hash(checkout: Path) -> None:
     assert build_version(checkout) == f"{clean}.dirty"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_every_commit_is_an_upgrade_for_pip_and_apt(checkout: Path) -> None:
     older = RELEASE
     for number in range(3, 12):  # the count gets a second digit on the way

@@ -15,8 +15,7 @@ from tests.support.report_page import REPORT
 BROWSER = shutil.which("chromium") or shutil.which("google-chrome")
 pytestmark = [
     pytest.mark.live,
-    pytest.mark.slow,
-    pytest.mark.ci,
+    pytest.mark.medium,
     pytest.mark.skipif(BROWSER is None, reason="neither chromium nor google-chrome is on PATH"),
 ]
 WIDTH, HEIGHT, MAP_ROWS = 1200, 2400, 1200  # pixels; the map is within the first MAP_ROWS

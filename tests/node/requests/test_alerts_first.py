@@ -152,8 +152,7 @@ def test_an_end_that_arrives_before_its_alert_holds():
     assert node.request("find", words=PLATE)["hits"][0]["end"]["cause"] == "cancelled"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_the_alerts_and_ends_of_a_revoked_key_go_before_its_other_records():
     node = BusyNode()
     node.add(node.importer, "alert", kind="alert", status="actual", targets=[PLATE])
@@ -175,8 +174,7 @@ def test_a_mark_in_the_backlog_hides_its_record_and_no_other():
     assert {row["id"]: bool(row.get("masked")) for row in rows} == {marked.hex(): True, plain.hex(): False}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_record_can_be_written_to_during_a_rebuild():
     node = BusyNode()
     case = node.add(node.mia, "case", title="old")

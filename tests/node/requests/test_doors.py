@@ -172,8 +172,7 @@ def questions(marked: Marked) -> dict[str, list[dict[str, Value]]]:
     }  # fmt: skip
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_no_request_tells_what_marked_records_say(marked: Marked) -> None:
     asked = questions(marked)
     assert asked.keys() == REQUESTS.keys(), "a request that is not tried here"
@@ -182,8 +181,7 @@ def test_no_request_tells_what_marked_records_say(marked: Marked) -> None:
             assert WORD.lower() not in str(marked.ask(op, **fields)).lower(), (op, fields)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(("true", "false"), GUESSES)
 def test_no_guess_about_a_marked_record_is_answered(marked: Marked, true: str, false: str, tmp_path: Path) -> None:
     """Whatever is asked with a word that is in them is answered as with one that is not."""
@@ -299,8 +297,7 @@ def ways(marked: Marked, folder: Path) -> dict[str, list[tuple[object, ...]]]:
     }  # fmt: skip
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_no_command_tells_what_marked_records_say(
     marked: Marked, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -323,8 +320,7 @@ def test_no_command_tells_what_marked_records_say(
             assert WORD.lower() not in told.lower(), (command, words)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_no_screen_tells_what_marked_records_say(
     marked: Marked, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -375,8 +371,7 @@ def test_a_bundle_with_marked_records_is_written_down(marked: Marked, tmp_path: 
         assert "a bundle" in marked.ask("consultations", about=known.hex())["pending"][-1]["why"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_what_a_next_step_rests_on_is_written_down(marked: Marked) -> None:
     case = marked.ids["case"].hex()
     for words, count in (("comment", "x"), 0), (("fix", "title=y"), 1), (("tag", "y"), 0), (("tag", "--remove=y"), 1):

@@ -48,8 +48,7 @@ def work(net: HitNetwork, now_ms: int) -> int:
     raise AssertionError("the desk never falls silent")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_desk_goes_on_after_each_start_and_floods_nothing_when_its_clock_is_set_back(tmp_path: Path) -> None:
     net = HitNetwork(tmp_path)
     status, said = net.run("scc-hq", "scc", "desk", "--phone=+998 71 120 76 00", "--yes")
@@ -64,8 +63,7 @@ def test_a_desk_goes_on_after_each_start_and_floods_nothing_when_its_clock_is_se
     assert "call its desk, +998 71 120 76 00" in net.run("scc-hq", "Nazarova", "news")[1]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_running_desk_forgets_an_erased_target_and_learns_of_the_next(tmp_path: Path) -> None:
     net = HitNetwork(tmp_path)
     assert net.run("scc-hq", "scc", "desk", "--phone=+998 71 120 76 00", "--yes")[0] == 0
@@ -78,11 +76,11 @@ def test_a_running_desk_forgets_an_erased_target_and_learns_of_the_next(tmp_path
     net.cluster.start([node], linked=False)
     try:
         net.run("scc-hq", "Nazarova", "hit", "01A777BC", "--keep", "--why=case 12")
-        until(list_targets, 30, "the target")
+        until(list_targets, "the target")
         target = list_targets()["case 12"]
         status, said = net.run("scc-hq", "Nazarova", "erase", target, "--reason=a mistake", "--yes")
         assert status == 0, said
         net.run("scc-hq", "Nazarova", "hit", "30B111CD", "--keep", "--why=case 13")
-        until(lambda: [*list_targets()] == ["case 13"], 30, "only the second target")
+        until(lambda: [*list_targets()] == ["case 13"], "only the second target")
     finally:
         net.cluster.stop()

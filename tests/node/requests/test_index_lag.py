@@ -33,14 +33,13 @@ def cluster(tmp_path: Path) -> Iterator[Cluster]:
     made.stop()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_index_that_cannot_follow_is_told_of_until_it_has(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> None:
     node = cluster.nodes[0]
     home = ["--home", str(node.home.path)]
     cluster.start()
     cluster.write(node, cluster.officers[0], [encode_record("case", {"title": "earlier"})])
-    until(lambda: main([*home, "find", "earlier"]) == 0, 30, "the first record is found")
+    until(lambda: main([*home, "find", "earlier"]) == 0, "the first record is found")
     file = node.home.search_path.stat().st_ino
     with closing(sqlite3.connect(node.home.search_path, isolation_level=None)) as db:
         db.execute("BEGIN IMMEDIATE")  # as a backup, or a command that hangs, would
@@ -54,18 +53,17 @@ def test_index_that_cannot_follow_is_told_of_until_it_has(cluster: Cluster, caps
         assert main([*home, "find", "earlier", "--json"]) == 9  # what is found may not be all
         answer = json.loads(capsys.readouterr().out)
         assert (len(answer["hits"]), answer["not_searched"]) == (1, 1)
-        until(lambda: bool(node.status()["unwell"]), 40, "the indexer gives up")
+        until(lambda: bool(node.status()["unwell"]), "the indexer gives up")
         capsys.readouterr()
         assert main([*home, "status"]) == 1
         assert "in use by another process" in capsys.readouterr().out
         assert "in use by another process" in node.home.log_path.read_text()
-    until(lambda: main([*home, "find", "qorovul"]) == 0, 60, "all is searched again")
+    until(lambda: main([*home, "find", "qorovul"]) == 0, "all is searched again")
     assert node.home.search_path.stat().st_ino == file  # the whole index was kept
-    until(lambda: main([*home, "status"]) == 0, 10, "the node is well")
+    until(lambda: main([*home, "status"]) == 0, "the node is well")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_own_processes_start_in_a_folder_with_files_named_as_ours(cluster: Cluster, tmp_path: Path) -> None:
     for name in ("keys", "node", "ledger", "json", "sqlite3", "runpy"):
         (tmp_path / f"{name}.py").write_text("raise SystemExit('not ours')")
@@ -84,8 +82,7 @@ def test_own_processes_start_in_a_folder_with_files_named_as_ours(cluster: Clust
     ],
     ids=" ".join,
 )  # fmt: skip
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_every_question_to_the_index_says_that_not_all_was_searched(
     cluster: Cluster, words: list[str], monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -132,8 +129,7 @@ def test_whole_index_is_kept_through_a_passing_error(
     assert home.search_path.stat().st_ino == before
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_status_says_that_a_restored_home_signs_nothing(
     cluster: Cluster, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -142,7 +138,7 @@ def test_status_says_that_a_restored_home_signs_nothing(
     shutil.copytree(node.home.store_path, tmp_path / "backup")
     cluster.start()
     cluster.write(node, cluster.officers[0], [CASE])
-    until(lambda: int(str(node.status()["entries"])) > 5, 30, "the node has signed its addresses and a checkpoint")
+    until(lambda: int(str(node.status()["entries"])) > 5, "the node has signed its addresses and a checkpoint")
     node.stop()
     assert main(["--home", str(node.home.path), "status"]) == 0
     shutil.rmtree(node.home.store_path)
@@ -156,8 +152,7 @@ def test_status_says_that_a_restored_home_signs_nothing(
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can leave files that others cannot use")
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_root_leaves_nothing_of_its_own_in_a_home(cluster: Cluster, tmp_path: Path) -> None:
     home = cluster.nodes[0].home
     for path in (home.path, *home.path.rglob("*")):
@@ -165,18 +160,17 @@ def test_root_leaves_nothing_of_its_own_in_a_home(cluster: Cluster, tmp_path: Pa
     assert main(["--home", str(home.path), "reindex"]) == 0
     assert main(["--home", str(home.path), "find", "x", "--save", "mine"]) == 1
     cluster.start()
-    until(lambda: int(str(cluster.nodes[0].status()["entries"])) > 2, 30, "the node has signed its addresses")
+    until(lambda: int(str(cluster.nodes[0].status()["entries"])) > 2, "the node has signed its addresses")
     left = {path.name for path in home.path.rglob("*") if path.stat().st_uid != 1234}
     assert left <= {"output", "control.sock"}  # the test's own; what is gone with the node
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_status_answers_while_a_damaged_index_is_built_anew(cluster: Cluster) -> None:
     node = cluster.nodes[0]
     cluster.start()
     cluster.write(node, cluster.officers[0], [CASE])
-    until(lambda: node.status()["projected"] == node.status()["arrived"], 30, "the index")
+    until(lambda: node.status()["projected"] == node.status()["arrived"], "the index")
     with node.home.search_path.open("r+b") as file:
         file.write(os.urandom(node.home.search_path.stat().st_size))
     cluster.write(node, cluster.officers[0], [CASE])
@@ -185,12 +179,11 @@ def test_status_answers_while_a_damaged_index_is_built_anew(cluster: Cluster) ->
         status = node.status()  # it answers all the time
         return not status["unwell"] and status["projected"] == status["arrived"]
 
-    until(is_well, 60, "the index is whole again")
-    until(lambda: main(["--home", str(node.home.path), "find", "qorovul"]) == 0, 30, "all is searched")
+    until(is_well, "the index is whole again")
+    until(lambda: main(["--home", str(node.home.path), "find", "qorovul"]) == 0, "all is searched")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_write_succeeds_although_the_index_lags(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     def fail(*_: object, **_options: object) -> int:
         raise StorageError("the disk is full")

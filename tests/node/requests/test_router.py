@@ -106,8 +106,7 @@ def test_find(desk: RequestRouter, words: str, types: list[str]) -> None:
 @settings(max_examples=50)
 @given(st.text(max_size=60))
 @example("TYPE:")
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_nothing_that_is_typed_breaks_the_search(desk: RequestRouter, words: str) -> None:
     try:
         answer = desk.answer({"op": "find", "words": words})
@@ -118,8 +117,7 @@ def test_nothing_that_is_typed_breaks_the_search(desk: RequestRouter, words: str
 
 
 @given(st.text(max_size=40))
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_folding_twice_changes_nothing(text: str) -> None:
     assert fold(fold(text)) == fold(text)
 

@@ -53,7 +53,7 @@ def save(index, path):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("seed", "order_count"), [pytest.param(0, 6, marks=pytest.mark.ci), *((seed, 12) for seed in range(10))]
+    ("seed", "order_count"), [pytest.param(0, 6, marks=pytest.mark.medium), *((seed, 12) for seed in range(10))]
 )
 def test_any_orders_give_the_rebuilt_index(seed, order_count, office, tmp_path, monkeypatch):
     rng, ask, words, closed = Random(seed), Asked(office, office.key("node", "mia")), {}, []

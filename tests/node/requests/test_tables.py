@@ -32,8 +32,7 @@ def test_sealed_records_are_merged_only_into_requests_that_exist() -> None:
     assert REQUESTS.keys() >= {op for op, row in TABLE.items() if row.join}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_stopped_node_loads_only_the_request_classes_that_it_needs() -> None:
     program = (
         "import sys, node.client.offline, node.api.calls.search;"

@@ -20,8 +20,7 @@ def test_a_list_of_exactly_the_limit_is_not_cut() -> None:
     assert cut_by_option("ab", 9, limit_max=5).json_keys() == {"cut": {"shown": 2, "total": 9, "more": "--limit 5"}}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_an_acknowledgement_counts_after_a_thousand_comments(world: ChangingLedger) -> None:
     alert = world.add(world.mia, "alert", kind="alert", to=["unit-scc"])
     world.write(world.mia, [("step", encode_step(alert, "comment", {"text": "seen"}), [alert])] * 1001)
@@ -37,8 +36,7 @@ def test_an_acknowledgement_that_names_a_comment_counts(world: ChangingLedger) -
     assert world.ask("alerts")["rows"][0]["units"][0]["acknowledged_ms"] is not None
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_every_link_to_a_record_is_listed(world: ChangingLedger) -> None:
     case = world.add(world.mia, "case", title="Large")
     member = encode_record("vehicle", {"links": [{"to": case.hex(), "relation": "part_of"}]})

@@ -43,8 +43,7 @@ def test_wrong_url_is_refused_without_repeating_it(url: str) -> None:
 
 
 @given(st.sampled_from(["", "http://", "socks5://u:"]), st.text('ab1.:@/[]%40 "\\я', max_size=20), st.booleans())
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_any_text_is_refused_or_names_a_proxy_that_can_be_written_again(start: str, text: str, has_port: bool) -> None:
     with suppress(UsageError):
         proxy = parse_proxy(start + text + ":1" * has_port)

@@ -74,8 +74,7 @@ def found() -> int:
     return with_secret("found", "--agency", "scc", "--title", "SCC", "--network", "n", "--count", "1", "--mail", *node)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_systemd_gives_the_passphrase_and_hears_when_the_node_serves_and_stops(
     cluster: Cluster, systemd: socket.socket, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -94,8 +93,7 @@ def test_systemd_gives_the_passphrase_and_hears_when_the_node_serves_and_stops(
     assert systemd.recv(4096).startswith(b"STOPPING=1\n")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_found_names_the_service_and_systemd_hears_why_it_does_not_start(
     machine: Path, systemd: socket.socket, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -117,8 +115,7 @@ def test_found_names_the_service_and_systemd_hears_why_it_does_not_start(
     assert all("sudo systemctl start hamkor" in " ".join(text.split()) for text in capsys.readouterr())
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_account_that_forgets_sudo_is_warned_and_gets_its_own_node(
     machine: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -131,8 +128,7 @@ def test_account_that_forgets_sudo_is_warned_and_gets_its_own_node(
     assert not any(machine.iterdir())
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_group_reads_settings_and_charter_whenever_they_are_written(machine: Path) -> None:
     Path("charter").write_bytes(charter_file())
     assert with_secret("init", "--charter", "charter", "--name", "hq", "--agency", "mia") == 0
@@ -141,8 +137,7 @@ def test_group_reads_settings_and_charter_whenever_they_are_written(machine: Pat
     assert shared == {"hamkor.toml", "charter", "unsure"}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 async def test_service_waits_for_a_command_that_has_the_store(
     cluster: Cluster, systemd: socket.socket, monkeypatch: pytest.MonkeyPatch, autojump_clock: trio.abc.Clock
 ) -> None:
@@ -173,8 +168,7 @@ async def test_stop_signal_that_meets_an_indexer_still_starting_is_no_failure(
     assert indexing.failure == ""
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_machines_node_reads_a_bundle_from_its_own_home(
     cluster: Cluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

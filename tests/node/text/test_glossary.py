@@ -19,8 +19,7 @@ def exercise_texts(value: object, code: str) -> Iterator[tuple[str, str]]:
             yield from exercise_texts(part, code)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("code", LANGUAGES)
 def test_translations_use_each_term_and_no_rejected_word(code: str) -> None:
     pairs = [(english(message), form) for message in translated(code) if message.id for form in forms(message)]

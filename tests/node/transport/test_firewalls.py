@@ -12,7 +12,7 @@ from tests.support.cluster import HANGS_S, until
 from tests.support.namespaces import HAMKOR, HQ, OFFICE, ROUTER, Sites, open_sites
 from tests.support.shell import SECRET, Shell
 
-pytestmark = [pytest.mark.slow, pytest.mark.ci]
+pytestmark = pytest.mark.medium
 SECRET_ON_STDIN = ("--passphrase-fd", "0")
 NODE = ("--unit=u", "--no-passphrase", "--kdf=interactive")
 FOUND_HQ = ("--home=hq", "found", "--agency=mia", "--title=M", "--network=n", "--name=hq", *NODE, *SECRET_ON_STDIN)
@@ -69,7 +69,7 @@ def wait_for_sync(sites: Sites) -> None:
         hq, office = status_of(sites, "hq"), status_of(sites, "office")
         return hq["peers"] == 1 and hq["root"] == office["root"] and hq["logs"] >= 3
 
-    until(are_in_sync, HANGS_S, "both nodes hold the same", poll_s=0.2)
+    until(are_in_sync, "both nodes hold the same", poll_s=0.2)
     assert '"address": "/ip4/203.0.113.1/' in sites.wait_for("hq/hamkor.log", '"peer_name": ')  # the router's
 
 
@@ -96,7 +96,7 @@ def test_node_joins_and_syncs_through_an_http_proxy_and_says_when_that_fails(sit
     wait_for_sync(sites)
 
     next(process for process in sites.processes if "tinyproxy" in process.args).kill()
-    until(lambda: bool(status_of(sites, "office")["unwell"]), HANGS_S, "the proxy is missed", poll_s=0.2)
+    until(lambda: bool(status_of(sites, "office")["unwell"]), "the proxy is missed", poll_s=0.2)
     status, printed, _error = Shell(sites.folder).here("--home=office", "status")
     assert status == 1
     assert f"the proxy http://ali@{ROUTER}:3128 cannot be reached" in printed

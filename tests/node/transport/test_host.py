@@ -110,8 +110,7 @@ async def test_messages_of_every_size_arrive_in_order_both_ways(seeds: tuple[byt
         assert a.queued_bytes(b.public) == 0
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 async def test_ten_thousand_small_messages_arrive_in_order() -> None:
     async with node(SMALL) as a, node(LARGE) as b:
         await link(a, b)
@@ -283,8 +282,7 @@ JUNK = {
 }
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 async def test_junk_on_the_port_harms_nobody() -> None:
     async with node(SMALL) as a, node(LARGE, limits=TransportLimits(upgrade_timeout_s=0.2)) as b:
         for name, junk in JUNK.items():
@@ -374,8 +372,7 @@ trio.run(main)
 """
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.crash
 async def test_a_killed_peer_is_down_at_once() -> None:
     child = await trio.lowlevel.open_process([sys.executable, "-c", _CHILD, LARGE.hex()], stdout=subprocess.PIPE)
@@ -502,8 +499,7 @@ async def test_dialling_a_peer_that_is_up_does_nothing() -> None:
         await silence(b)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("head_start", range(12))
 async def test_simultaneous_dials_end_in_one_link(head_start: int) -> None:
     async with node(SMALL) as a, node(LARGE) as b:
@@ -570,8 +566,7 @@ async def test_a_link_that_only_one_side_still_believes_in_gives_way(seeds: tupl
         assert await got(b) == b"again"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 async def test_four_hundred_links_one_after_another() -> None:
     async with node(SMALL) as a, node(LARGE) as b:
         for _ in range(400):
@@ -653,8 +648,7 @@ async def test_a_silent_address_does_not_hold_up_another_of_the_same_peer(monkey
         assert await told(a) == Down(b.public, "this machine has another address now")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_nodes_link_where_the_unused_dependencies_of_libp2p_are_not_installed() -> None:
     script = f"""
 import sys, trio

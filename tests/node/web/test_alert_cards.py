@@ -15,11 +15,11 @@ from keys.errors import HamkorError
 from keys.keyfile import KeyOwner
 from node.web.station.server import StationServer
 from protocol import list_limits
-from tests.support.cluster import HANGS_S, seeded, until
+from tests.support.cluster import seeded, until
 from tests.support.page_world import OFFICERS, Units, running_units
 from tests.support.station_world import Device, pair, protect_keys, revoke, serving_station
 
-pytestmark = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
+pytestmark = [pytest.mark.live, pytest.mark.medium]
 
 
 @pytest.fixture(scope="module")
@@ -266,7 +266,7 @@ def test_typing_about_an_erased_record_is_dropped(units: Units, phone: Device) -
     assert phone.post("/typed", {":owner": "of an earlier process", ":key": "/", "text": "x"}).status == 409
     units.run("tosheva", "erase", erased, "--reason=entered by mistake", "--yes")
     ids = [kept[:20], erased[:20]]
-    until(lambda: phone.post("/typed/gone", {"record": ids}).json["erased"] == ids[1:], HANGS_S, "it is erased")
+    until(lambda: phone.post("/typed/gone", {"record": ids}).json["erased"] == ids[1:], "it is erased")
     assert re.findall("/r/([0-9a-f]+)/correct", phone.get("/")) == [kept[:20]] * 2
 
 

@@ -21,8 +21,7 @@ def window(units: Units) -> Iterator[Window]:
         yield entered
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_update_opens_the_filled_form_and_shows_the_difference_first(units: Units, window: Window) -> None:
     words = ("--to", "oct", "--target", "01A444AA", "--until", "+2d", "Stop and search", "--yes")
     alert = units.write("tosheva", "alert", "send", *words)
@@ -43,8 +42,7 @@ def test_update_opens_the_filled_form_and_shows_the_difference_first(units: Unit
     assert [target["value"] for target in units.run("tosheva", "wanted")["targets"]] == ["01A444AA"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_comment_is_withdrawn_and_restored_from_the_history(units: Units, window: Window) -> None:
     record = units.write("tosheva", "add", "vehicle", "plate=01A777BC", "--yes")
     comment = units.write("tosheva", "comment", record, "Meant for another record")
@@ -56,8 +54,7 @@ def test_comment_is_withdrawn_and_restored_from_the_history(units: Units, window
     assert "[WITHDRAWN]" not in window.get(f"/r/{record}")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_open_update_form_keeps_the_target_that_a_colleague_adds_meanwhile(units: Units, window: Window) -> None:
     alert = units.write("tosheva", "alert", "send", "--to", "oct", "--target", "01A445AA", "Stop", "--yes")
     form = form_inputs(window.get(f"/r/{alert}/update")) | {"targets": ["01A446AA"]}

@@ -88,8 +88,7 @@ def drop(window: Window, name: str, content: bytes) -> str:
     return window.send("/import", {":file": token})
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_table_is_sorted_and_paged_over_plain_and_sealed_records(window: Window) -> None:
     address = window.send("/find", {"words": "type:seizure за март 2023"})
     pages = [days_listed(window.get(f"{address}?page={page}")) for page in (1, 2, 9)]
@@ -99,8 +98,7 @@ def test_table_is_sorted_and_paged_over_plain_and_sealed_records(window: Window)
     assert re.search("03-31 hashish sealed 3500 g", text_of(window.get(f"{address}?order=amount"), "hits"))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(("query", "words"), [("type:seizure since:2023", ""), ("opium since:2023", "opium")])
 def test_filters_are_shown_in_words_and_not_in_the_search_box(window: Window, query: str, words: str) -> None:
     screen = window.get(window.send("/find", {"words": query}))
@@ -108,8 +106,7 @@ def test_filters_are_shown_in_words_and_not_in_the_search_box(window: Window, qu
     assert "From: 2023" in screen
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_filter_leaves_as_many_rows_as_it_says(window: Window) -> None:
     screen = window.get(window.send("/find", {"words": "type:seizure since:2023 until:2023"}))
     choices = re.findall(r'value="([^"]*)"><span>([^<]*)</span> <small>(\d+)', screen)
@@ -118,8 +115,7 @@ def test_filter_leaves_as_many_rows_as_it_says(window: Window) -> None:
         assert f"On record: {count}<" in window.get(window.send("/find", {"words": unescape(query)}))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_short_page_is_sorted_and_counted_from_all_matches(window: Window, monkeypatch: pytest.MonkeyPatch) -> None:
     address = window.send("/find", {"words": "type:seizure since:2023 until:2023"})
     views = [f"{address}?{part}" for part in ("page=1", "up=1", "order=amount")]
@@ -133,8 +129,7 @@ def test_a_short_page_is_sorted_and_counted_from_all_matches(window: Window, mon
         assert "opium 10" in text_of(screen)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_marked_record_is_sorted_and_counted_only_for_a_purpose(window: Window) -> None:
     address = window.send("/find", {"words": "type:seizure"}) + "?order=amount"
     screen = window.get(address)
@@ -145,8 +140,7 @@ def test_marked_record_is_sorted_and_counted_only_for_a_purpose(window: Window) 
     assert days_listed(screen)[0] == "03-15"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_export_has_all_pages_and_says_what_it_lacks(window: Window) -> None:
     address = window.send("/find", {"words": "type:seizure since:2023-03 until:2023-03"})
     screen = window.get(window.send(f"{address}/export", {"format": "csv", ":back": address}))
@@ -154,8 +148,7 @@ def test_export_has_all_pages_and_says_what_it_lacks(window: Window) -> None:
     assert len(Path(re.search(r"Saved as (\S+\.csv)", screen)[1]).read_text().splitlines()) == 31
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_saved_search_can_be_stopped(units: Units, window: Window) -> None:
     address = window.send("/find", {"words": "Lochinbek"})
     assert "Saved as lochin" in window.get(window.send(f"{address}/watch", {"name": "lochin", ":back": address}))
@@ -166,8 +159,7 @@ def test_saved_search_can_be_stopped(units: Units, window: Window) -> None:
     )
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_month_is_compared_with_the_one_before_and_the_paper_follows(window: Window) -> None:
     screen = window.get("/picture?kind=month&first=20230320")
     assert "March 2023 2023-03-01 to 2023-03-31, compared with 2023-02-01 to 2023-02-28" in text_of(screen)
@@ -180,8 +172,7 @@ def test_month_is_compared_with_the_one_before_and_the_paper_follows(window: Win
     )
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_preview_has_the_figures_of_the_whole_report_and_links_to_it(window: Window) -> None:
     preview = window.get("/picture/preview?kind=month&first=20230320")
     assert "This preview lists 20 of 30 seizures." in preview
@@ -193,15 +184,13 @@ def test_preview_has_the_figures_of_the_whole_report_and_links_to_it(window: Win
     assert preview_rows < all_rows
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_preview_of_a_short_report_is_the_report(window: Window) -> None:
     preview, whole = (window.get(f"/picture/{name}?kind=month&first=20230210") for name in ("preview", "report"))
     assert re.sub("Prepared by.*", "", preview) == re.sub("Prepared by.*", "", whole)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_part_of_a_month_is_marked_on_the_screen_and_on_paper(window: Window) -> None:
     dates = "kind=dates&first=2023-02-01&last=2023-03-10"
     assert re.findall(r'(?s)partial">.*?<span>([^<]*)', window.follow(f"/picture?{dates}")) == ["1–10 Mar"]
@@ -211,8 +200,7 @@ def test_part_of_a_month_is_marked_on_the_screen_and_on_paper(window: Window) ->
         assert window.request("GET", f"/picture?{bad}").status == 422
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_chart_folds_records_into_ties_and_finds_a_path(units: Units, window: Window) -> None:
     saidov, truck, car, phone = "Saidov Rustam 1984", "75A128BB", "01A777BC", "+998901234567"
     for day in ("2021-01-05", "2021-06-05"):
@@ -242,8 +230,7 @@ def test_chart_folds_records_into_ties_and_finds_a_path(units: Units, window: Wi
     assert "name only: opium 6 g" in window.get(window.send(f"{address}/case", picked, press=[option]))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_table_is_signed_only_as_it_was_confirmed_and_can_be_undone(units: Units, window: Window) -> None:
     rows = [
         f"0{day}.04.2020;Бухара;Олот;опий;{mass};Тошев Улугбек;10A55{day}AA"
@@ -267,8 +254,7 @@ def test_table_is_signed_only_as_it_was_confirmed_and_can_be_undone(units: Units
     assert "5 records from april.csv" in window.get(window.send("/import/undo", {"edition": edition}, press=[AGREE]))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_form_shows_what_is_left_out_and_asks_about_what_is_unclear(units: Units, window: Window) -> None:
     rows = "01.06.2019;Бухара;опий;600\n01.06.2019;Навои;опий;50\n01.06.2019;За сутки;опий;650\nВсего;;;700\n"
     address = drop(window, "form.csv", f"Сводка <b>\nДата;Область;Вид;Вес\n{rows}Начальник отдела;;;\n".encode())
@@ -285,8 +271,7 @@ def test_form_shows_what_is_left_out_and_asks_about_what_is_unclear(units: Units
     assert units.run("karimov", "stats", "since:2019", "until:2019")["rows"][0]["mass_g"] == "650"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_doubtful_values_are_asked_beside_their_cells_and_signed_as_answered(units: Units, window: Window) -> None:
     rows = "01.07.2018;Бухара;героен;2\n02.07.2018;Навои;опий;3\n"
     address = drop(window, "slips.csv", f"Дата;Область;Вид;Вес, кг\n{rows}".encode())
@@ -302,14 +287,12 @@ def test_doubtful_values_are_asked_beside_their_cells_and_signed_as_answered(uni
 
 
 @pytest.mark.parametrize("content", [b"", b"\xff\x00\x01", b"PK\x03\x04 broken", b"a;b\n1;2", b"[1]", b"hamkor bundle"])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_file_that_is_no_table_gets_a_sentence(window: Window, content: bytes) -> None:
     assert 'role="alert"' in window.get(drop(window, "odd.csv", content))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_import_says_which_rows_are_wanted_and_compares_marked_alerts_too(units: Units, window: Window) -> None:
     for mark in ((), ("handling.tlp=AMBER",)):
         fields = ("kind=alert", "status=actual", "to=imt-4", "targets=75W404WW", "instruction=Stop")
@@ -323,8 +306,7 @@ def test_import_says_which_rows_are_wanted_and_compares_marked_alerts_too(units:
     assert ("1 written" in outcome, "75W404WW is WANTED" in outcome, "NOT compared" in outcome) == (True, True, False)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_unit_and_own_column_are_chosen_beside_their_cells_and_remembered(window: Window) -> None:
     table = "Дата;Область;Вид;Вес;Дежурный\n14.03.2019;Навои;героин;50;Умаров\n"
     address = drop(window, "journal.csv", table.encode())
@@ -339,16 +321,14 @@ def test_unit_and_own_column_are_chosen_beside_their_cells_and_remembered(window
     assert '<option value="own" selected>' in window.get(drop(window, "next.csv", table.replace("14.", "15.").encode()))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_unread_column_that_denies_the_drug_must_be_confirmed(window: Window) -> None:
     table = "Дата;Область;Вид;Вес, г;Результат экспертизы\n14.03.2021;Навои;героин;50;сода\n"
     screen = window.get(drop(window, "results.csv", table.encode()))
     assert "Confirm: Column #5 Результат экспертизы would not be read" in text_of(screen, "doubts")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_workbook_is_sealed_for_the_readers_that_were_shown(units: Units, window: Window, tmp_path: Path) -> None:
     """It comes last, because later tables of its type would be asked about."""
     content = BytesIO()

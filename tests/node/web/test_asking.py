@@ -13,7 +13,7 @@ from tests.support.cluster import seeded, until
 from tests.support.hit_network import HitNetwork
 from tests.support.page_world import AGREE, Window, serving
 
-pytestmark = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
+pytestmark = [pytest.mark.live, pytest.mark.medium]
 
 
 @pytest.fixture(scope="module")
@@ -69,7 +69,7 @@ def test_an_officer_asks_from_a_search_and_is_told_whom_to_call(network: HitNetw
         assert said in window.post(f"{plate}/ask", wrong).json["dialog"]
     fields = {"why": "<b>a stop</b>", "phone": "+998 90 123 45 67", ":once": "1"}
     assert window.send(f"{plate}/ask", fields) == window.send(f"{plate}/ask", fields) == plate
-    until(lambda: "call its desk" in line(window, plate), 60, "the answer")
+    until(lambda: "call its desk" in line(window, plate), "the answer")
     [row] = network.json("mia-1", "Tosheva", "hits")["rows"]
     [spoken] = [call["words"] for answer in row["answers"] for call in answer["calls"]]
     assert f"«<b>a stop</b>» scc call its desk, +998 71 120 76 00, and say: {spoken}" in line(window, plate)
@@ -78,7 +78,7 @@ def test_an_officer_asks_from_a_search_and_is_told_whom_to_call(network: HitNetw
 
     assert f'value="{fields["phone"]}"' in window.get(other)
     window.send(f"{other}/ask", {"why": "a stop"})
-    until(lambda: "No agency reported a match" in line(window, other), 60, "the answer")
+    until(lambda: "No agency reported a match" in line(window, other), "the answer")
     assert "scc reported no match" in line(window, other)
     for language, said in (("ru", "Спросить снова"), ("uz", "Yana so‘rash"), ("en", "Ask again")):
         window.post("/language", {"language": language})
@@ -103,7 +103,7 @@ def test_the_first_screen_has_the_news_of_hits_until_they_are_seen(
 
     def ask(plate: str) -> None:
         network.run("mia-1", "Tosheva", "hit", plate, "--why", "<b>a stop</b>", "--wait", 0)
-        until(lambda: re.search(f"{plate}[^—]*—[^—]*call its desk", news("/?all=1")), 60, "the answer")
+        until(lambda: re.search(f"{plate}[^—]*—[^—]*call its desk", news("/?all=1")), "the answer")
 
     ask(plates[0])
     assert "«<b>a stop</b>» scc call its desk, +998 71 120 76 00, and say: " in news()
@@ -135,7 +135,7 @@ def test_who_asked_is_news_at_a_node_that_cannot_open_it(network: HitNetwork, mo
     with serving(units, network.key("Karimov")) as served:
         window = served.window
         window.post("/enter", {"officer": seeded("Karimov").public.hex(), ":passphrase": ""})
-        until(lambda: line(window, "/?all=1", "hit-news").count("mia, Umarov") == 3, 60, "the round")
+        until(lambda: line(window, "/?all=1", "hit-news").count("mia, Umarov") == 3, "the round")
         network.hasten_rounds("scc-hq", "scc", 86_400_000)
         for _ in range(5):  # a screen shows three targets, and two askers of each
             window.send("/seen", {"hit": re.findall(r'name="hit" value="(\w+)"', window.get("/")), "cursor": "0"})
@@ -144,7 +144,7 @@ def test_who_asked_is_news_at_a_node_that_cannot_open_it(network: HitNetwork, mo
         assert re.findall("«stop (.)»", line(window, "/?all=1", "hit-news")) == ["2"]
 
         asked = requests(monkeypatch)
-        until(lambda: asked.clear() or (window.get("/") and "desks" not in asked), 20, "a screen without opening")
+        until(lambda: asked.clear() or (window.get("/") and "desks" not in asked), "a screen without opening")
 
 
 def test_a_sealed_record_from_the_page_is_offered_a_watch_unless_it_is_red(network: HitNetwork, window: Window) -> None:

@@ -47,8 +47,7 @@ def choose(window: Window, path: str, fields: dict[str, str], words: str) -> str
     return window.send(path, fields, press=[option for option in options if words in option])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_every_output_tells_the_same_story_and_follows_changes(units: Units, window: Window) -> None:
     case = window.send("/new/case", {"title": "Sariosiyo channel"})
     early = units.write(
@@ -95,8 +94,7 @@ def test_every_output_tells_the_same_story_and_follows_changes(units: Units, win
         assert not re.search("Kim Oleg|opium|heroin", output)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_closing_warns_of_what_is_open_and_keeps_the_outcome(units: Units, window: Window) -> None:
     case = window.send("/new/case", {"title": "To close"})
     window.send(f"{case}/add", {"words": units.write("karimov", "alert", "send", "--to=imt-4", "Stop it")})
@@ -109,8 +107,7 @@ def test_closing_warns_of_what_is_open_and_keeps_the_outcome(units: Units, windo
 
 
 @pytest.mark.parametrize("relation", ["part_of", "includes"])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_link_to_a_case_reads_the_same_whichever_end_wrote_it(units: Units, window: Window, relation: str) -> None:
     case, person = (
         units.write("karimov", "add", "case", "title=Qarga"),
@@ -122,8 +119,7 @@ def test_a_link_to_a_case_reads_the_same_whichever_end_wrote_it(units: Units, wi
     assert "<dt>includes</dt>" in window.get(f"/r/{case}")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_marked_member_is_shown_only_for_a_purpose(units: Units, window: Window) -> None:
     case = window.send("/new/case", {"title": "Open to all"})
     window.send(

@@ -51,8 +51,7 @@ def amounts(units: Units, record: str) -> list[str]:
     return [item["amount"] for item in units.run("tosheva", "show", record)["fields"]["items"]]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_one_element_is_settled_with_a_button(units: Units, window: Window) -> None:
     record = crossed(units, window, ["geroin 3 kg kukun", *ITEMS[1:]], "items[0].amount=2.5", "items[1].amount=300")
     page = window.get(f"/r/{record}")
@@ -72,8 +71,7 @@ def test_one_element_is_settled_with_a_button(units: Units, window: Window) -> N
     assert "changed since you opened it" in window.post(f"/r/{record}/step/settle", answer).json["dialog"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_several_elements_are_settled_in_one_form(units: Units, window: Window) -> None:
     record = crossed(units, window, ["geroin 3 kg kukun", ITEMS[1]], "items[0].amount=2.5", "items[2].amount=7")
     page = window.get(f"/r/{record}")

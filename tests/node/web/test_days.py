@@ -43,8 +43,7 @@ def seize(units: Units, day: str, item: str, *fields: str) -> str:
     return units.write("karimov", "add", "seizure", f"seized_at={day} 10:00", "region=UZ-SU", f"items={item}", *fields)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_alert_shows_on_what_is_linked_until_it_ends(units: Units, window: Window) -> None:
     units.write("karimov", "add", "person", "names=Saidov Rustam", "date_of_birth=1984", "vehicles=01B204CA")
     units.write("karimov", "add", "vehicle", "plate=75A128BB", "owner=Saidov Rustam")
@@ -61,8 +60,7 @@ def test_alert_shows_on_what_is_linked_until_it_ends(units: Units, window: Windo
     assert "linked vehicle" not in search(window, "Saidov Rustam 1984")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_handover_has_the_seal_under_which_the_unit_took_an_exhibit(units: Units, window: Window) -> None:
     exhibit = units.write(
         "karimov", "add", "evidence", "exhibit_no=E-9", "object=slabs", "seal_no=A1", "net_mass_g=340"
@@ -119,14 +117,12 @@ def test_file_paper_and_map_follow_the_figures(units: Units, window: Window) -> 
         ("until:2024", ""),
     ],
 )
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_report_is_compared_with_the_period_before(words: str, before: str) -> None:
     assert words_for_period_before(words, 1_715_299_200_000) == before  # 10 May 2024, 05:00
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_column_has_one_unit_and_one_number_of_decimals() -> None:
     masses = [*map(Decimal, ("51320", "32962", "40", "0.2", "0"))]
     assert [*map(mass_column(masses), masses)] == ["51.320 kg", "32.962 kg", "0.040 kg", "< 0.001 kg", "0.000 kg"]
@@ -157,8 +153,7 @@ def test_namesakes_records_are_only_offered_and_keep_their_label(units: Units, w
     assert units.run("karimov", "show", picked)["links"] == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_wide_chart_draws_the_main_points_and_counts_the_rest(
     units: Units, window: Window, monkeypatch: pytest.MonkeyPatch
 ) -> None:

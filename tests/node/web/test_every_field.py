@@ -84,8 +84,7 @@ def fill_in(type_name: str, screen: str, turn: int, seizures: list[str]) -> dict
     return form
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("type_name", type_names())
 def test_every_part_of_every_field_is_set_and_corrected(
     units: Units, window: Window, seizures: list[str], type_name: str
@@ -123,8 +122,7 @@ def test_every_part_of_every_field_is_set_and_corrected(
     assert re.findall(r"[a-z]+_[a-z]+|UZ-[A-Z]{2}|[0-9a-f]{64}|: [+−] ", text) == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_tags_and_links_are_added_and_removed(units: Units, window: Window, seizures: list[str]) -> None:
     theirs, other = seizures
     units.write("karimov", "tag", theirs, "theirs")
@@ -139,8 +137,7 @@ def test_tags_and_links_are_added_and_removed(units: Units, window: Window, seiz
     assert (record["tags"], record["links"]) == (["konvoy", "theirs"], [])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_link_that_cannot_be_made_is_refused(units: Units, window: Window, seizures: list[str]) -> None:
     sealed = units.write("tosheva", "add", "case", "title=Qora", "--to=oct", "--yes")
     for line, refusal in (
@@ -154,8 +151,7 @@ def test_link_that_cannot_be_made_is_refused(units: Units, window: Window, seizu
     assert units.run("tosheva", "find", "Oq")["hits"] == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_all_matches_are_tagged_after_one_plan(units: Units, window: Window, seizures: list[str]) -> None:
     form = {"all": "type:seizure until:2024-02-10 since:2024-02"}
     question = window.post("/many/tag", form).json["dialog"]
@@ -165,8 +161,7 @@ def test_all_matches_are_tagged_after_one_plan(units: Units, window: Window, sei
     assert {row["id"] for row in units.run("tosheva", "find", "tag:february")["hits"]} == {*seizures}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_proposals_of_one_command_are_one_card(units: Units, window: Window) -> None:
     words = ("add", "seizure", "region=UZ-SU", "items=opiy 5 g kukun", "--yes")
     own = [units.write("tosheva", *words, f"seized_at=0{day}.05.2024 10:00") for day in (1, 5, 9)]
@@ -178,8 +173,7 @@ def test_proposals_of_one_command_are_one_card(units: Units, window: Window) -> 
     assert [units.run("tosheva", "show", id_)["fields"].get("place") for id_ in own] == ["Uzun", "Uzun", None]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_undo_withdraws_proposals(units: Units, window: Window) -> None:
     words = ("add", "seizure", "region=UZ-SU", "items=opiy 6 g kukun", "--yes")
     theirs = [units.write("karimov", *words, f"seized_at=0{day}.06.2024 10:00") for day in (1, 5)]
@@ -191,8 +185,7 @@ def test_undo_withdraws_proposals(units: Units, window: Window) -> None:
     assert [units.run("karimov", "show", id_)["proposals"] for id_ in theirs] == [[], []]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_list_of_cases_shows_a_handover_that_waits(units: Units, window: Window) -> None:
     case = units.write("karimov", "case", "open", "Qirgʻiy")
     units.run("karimov", "case", "give", case, "imt-4", "theirs")

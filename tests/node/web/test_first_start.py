@@ -20,8 +20,7 @@ def admin(tmp_path_factory: pytest.TempPathFactory) -> Iterator[InvitingAdmin]:
         yield InvitingAdmin(units.nodes["tosheva"].home)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_mistakes_create_nothing_and_keep_what_was_typed(admin: InvitingAdmin, tmp_path: Path) -> None:
     with empty_machine(tmp_path) as served:
         window = served.window
@@ -37,8 +36,7 @@ def test_mistakes_create_nothing_and_keep_what_was_typed(admin: InvitingAdmin, t
         assert not [*tmp_path.glob("*.key")]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_newcomer_is_certified_after_a_refusal_and_a_restart(admin: InvitingAdmin, tmp_path: Path) -> None:
     with empty_machine(tmp_path) as served:
         window = served.window

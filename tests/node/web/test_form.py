@@ -44,8 +44,7 @@ def show(units: Units, address: str) -> Any:
     return units.run("tosheva", "show", address.removeprefix("/r/"))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_intelligence_is_not_signed_until_its_readers_are_chosen(units: Units, window: Window) -> None:
     options = [*buttons(window.post("/new/intel", INTEL).json["dialog"])]
     assert options[0] == "every agency"
@@ -56,8 +55,7 @@ def test_intelligence_is_not_signed_until_its_readers_are_chosen(units: Units, w
     assert not show(units, window.send("/new/intel", INTEL | {":choice": "*"})).get("sealed")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_intelligence_leaves_a_draft_only_once_it_is_for_every_agency(units: Units, window: Window) -> None:
     form, drafts = INTEL | {":began": 7}, units.key("tosheva").with_suffix(".key.drafts")
     window.post("/new/intel/draft", form)
@@ -68,8 +66,7 @@ def test_intelligence_leaves_a_draft_only_once_it_is_for_every_agency(units: Uni
     assert not drafts.exists()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_words_beside_a_plate_go_into_the_text(units: Units, window: Window) -> None:
     typed = "75 A 128 BB white Nexia"
     assert "white Nexia" in window.post("/new/seizure/line", {"name": "vehicles", "text": typed}).json["remarks"][0]
@@ -77,8 +74,7 @@ def test_words_beside_a_plate_go_into_the_text(units: Units, window: Window) -> 
     assert (fields["vehicles"], fields["narrative"]) == (["75A128BB"], "In a tyre; white Nexia")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_exhibit_is_tied_to_a_seizure_from_the_menu(units: Units, window: Window) -> None:
     seizure_id = window.send("/new/seizure", SEIZURE).removeprefix("/r/")
     assert f'<option value="{seizure_id[:10]}">' in window.get("/new/evidence")
@@ -87,8 +83,7 @@ def test_exhibit_is_tied_to_a_seizure_from_the_menu(units: Units, window: Window
     assert fields["exhibit_no"].startswith("imt-4/")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_operation_is_checked_and_told_which_other_it_overlaps(units: Units, window: Window) -> None:
     backwards = OPERATION | {"window.from": "+5h"}
     assert "ends before it begins" in window.post("/new/operation", backwards).json["dialog"]
@@ -98,8 +93,7 @@ def test_operation_is_checked_and_told_which_other_it_overlaps(units: Units, win
     assert re.search(f'overlaps <a href="/r/{other_id[:7]}"[^<]*«<bdi>operation: [^<]*</bdi>»</a> of oct', screen)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_unit_that_does_not_exist_is_refused_at_its_line(window: Window) -> None:
     refusal = window.post("/new/rfi", {"to": "otc", "question": "Who?", "urgency": "normal"}).json
     assert refusal["line"] == ["to", 0]
@@ -117,8 +111,7 @@ def type_into(window: Window, screen: str, key: str, fields: dict[str, Any]) -> 
     assert window.post("/typed", fields | {":owner": owner, ":key": key, ":back": key.split()[0]}).status == 204
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_rare_fields_of_a_seizure_are_set_and_corrected(units: Units, window: Window) -> None:
     rare = {"concealment": "fuel tank", "departure_country": "Tajikistan", "position": "Denov", "tags": "north"}
     rare |= {"items": "geroin 2 kg kukun 81,5%", "handling.review_at": "2090"}
@@ -145,8 +138,7 @@ def test_place_of_an_operation_is_a_pair_or_a_name(window: Window, typed: str, m
     assert meaning in window.post("/new/operation/line", line).json["html"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_location_on_record_names_the_place_of_an_operation(units: Units, window: Window) -> None:
     window.send("/new/location", {"address": "Old mill, Uzun", "position": "38.37 68.01", "position.accuracy_m": "900"})
     form = {name: text for name, text in OPERATION.items() if "point" not in name} | {"area.point": "old mill"}
@@ -154,8 +146,7 @@ def test_location_on_record_names_the_place_of_an_operation(units: Units, window
     assert point == {"latitude": "38.37", "longitude": "68.01", "accuracy_m": 900}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_saved_draft_keeps_every_line_and_names_its_files(units: Units, window: Window) -> None:
     token = window.request("POST", "/upload", b"a picture", X_Name="tank.png").json["token"]
     typed = {"vehicles": "a white Nexia", "phones": "90 12", "route": "via Denov", "position": "nowhere"}
@@ -169,8 +160,7 @@ def test_saved_draft_keeps_every_line_and_names_its_files(units: Units, window: 
         assert not units.key("tosheva").with_suffix(".key.drafts").exists()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_typed_text_and_photos_outlast_the_key_in_memory_only(units: Units, window: Window) -> None:
     record = window.send("/new/case", {"title": "Unfinished"})[:23]
     token = window.request("POST", "/upload", b"a picture", X_Name="source.png").json["token"]
@@ -191,8 +181,7 @@ def test_typed_text_and_photos_outlast_the_key_in_memory_only(units: Units, wind
     assert not any(b"says" in path.read_bytes() for path in units.key("tosheva").parent.iterdir())
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_corrected_place_keeps_its_region_unless_it_lies_elsewhere(units: Units, window: Window) -> None:
     address = window.send("/new/seizure", SEIZURE | {"place": "Termiz"})
     for place, region in (("warehouse 4", "UZ-SU"), ("G‘ijduvon", "UZ-BU")):
@@ -203,8 +192,7 @@ def test_corrected_place_keeps_its_region_unless_it_lies_elsewhere(units: Units,
         assert show(units, address)["fields"]["region"] == region
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_exhibit_far_lighter_than_its_seizure_is_questioned(window: Window) -> None:
     seizure_id = window.send("/new/seizure", SEIZURE).removeprefix("/r/")
     form = {"record": seizure_id[:10], "object": "bag", "net_mass_g": "2"}
@@ -212,8 +200,7 @@ def test_exhibit_far_lighter_than_its_seizure_is_questioned(window: Window) -> N
     window.send("/new/evidence", form, press=[AGREE])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_qualifiers_and_confirmed_words_stay_through_the_form(units: Units, window: Window) -> None:
     line = "героин 7 г брутто, порошок в носке"
     question = window.post("/new/seizure/line", {"name": "items", "text": line, "finished": "1"}).json["html"]
@@ -230,8 +217,7 @@ def test_qualifiers_and_confirmed_words_stay_through_the_form(units: Units, wind
     assert [text in window.get(address).partition("</dl>")[0] for text in ("(gross)", "(approximate)")] == [False, True]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_next_steps_carry_a_seizure_along(units: Units, window: Window) -> None:
     seizure = window.send("/new/seizure", SEIZURE | {"vehicles": "30K923EN", "suspects": "Kim Oleg"})
     exhibit = show(units, window.send("/new/evidence", form_inputs(window.follow(f"{seizure}/new/evidence"))))["fields"]
@@ -243,16 +229,14 @@ def test_next_steps_carry_a_seizure_along(units: Units, window: Window) -> None:
     assert re.search(f'href="/r/{alert["id"][:20]}".*The driver is armed', reading)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_exhibit_form_offers_the_drugs_of_the_seizure_that_a_plate_names(window: Window) -> None:
     window.send("/new/seizure", SEIZURE | {"vehicles": "40B404BB", "items": ["opiy 5 g kukun", "geroin 3 g kukun"]})
     reading = window.post("/new/evidence/line", {"name": "record", "text": "40 B 404 BB", "finished": "1"}).json["html"]
     assert re.findall('data-object="([^"]*)"', reading) == ["opium powder", "heroin powder"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_short_id_that_looks_like_a_plate_names_its_record(window: Window) -> None:
     records = (window.send("/new/case", {"title": f"Trial {number}"}).removeprefix("/r/") for number in range(400))
     prefix = next(record[:digits] for record in records for digits in (7, 8) if plates(record[:digits]))
@@ -260,8 +244,7 @@ def test_short_id_that_looks_like_a_plate_names_its_record(window: Window) -> No
     assert "not known here" not in reading
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_uncertified_key_is_told_before_it_fills_in_a_form(units: Units, tmp_path: Path) -> None:
     key = tmp_path / "new.key"
     create_key_file(
@@ -284,8 +267,7 @@ def test_end_of_a_period_is_not_called_an_addressee(window: Window) -> None:
     assert "T08:00" not in screen
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_proposal_shows_its_own_change_and_a_retraction_cannot_be_accepted(units: Units, window: Window) -> None:
     record = units.write("tosheva", "add", "case", "title=Lochin", "members=Aliyev, Umarov")
     change = units.write("karimov", "fix", record, "members+=Saidov")
@@ -298,8 +280,7 @@ def test_proposal_shows_its_own_change_and_a_retraction_cannot_be_accepted(units
         assert [("Accept" in form, "Decline" in form) for form in forms] == [(True, True), (False, True)]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_long_lists_are_cut_until_all_is_asked_for(units: Units, window: Window) -> None:
     path = units.folder / "exhibits.jsonl"
     path.write_text("".join(f'{{"exhibit_no": "Z-{number}", "object": "a sack"}}\n' for number in range(23)))
@@ -310,8 +291,7 @@ def test_long_lists_are_cut_until_all_is_asked_for(units: Units, window: Window)
         assert whole.count('id="exhibit-') >= 23
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_record_that_is_signed_and_kept_closes_its_form(units: Units, window: Window) -> None:
     form, drafts = {"title": "Burgut", ":began": 11}, units.key("tosheva").with_suffix(".key.drafts")
     window.post("/new/case/draft", form)
@@ -322,11 +302,10 @@ def test_a_record_that_is_signed_and_kept_closes_its_form(units: Units, window: 
     screen = window.get("/")
     assert "Do NOT enter it again" in screen
     assert "are now stored" in screen
-    until(lambda: len(units.run("tosheva", "find", "Burgut")["hits"]) == 1, 20, "the record is found")
+    until(lambda: len(units.run("tosheva", "find", "Burgut")["hits"]) == 1, "the record is found")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_time_counts_from_when_it_was_typed(units: Units, window: Window) -> None:
     typed_ms = wall_ms() - 3 * 3_600_000
     assert re.fullmatch(r"[-\d]{10} \d\d:\d\d", form_inputs(window.get("/new/seizure"))["seized_at"][0])
@@ -345,8 +324,7 @@ def test_time_counts_from_when_it_was_typed(units: Units, window: Window) -> Non
     assert time_text(delay["fields"]["until"]) == when(typed_ms + 2 * 86_400_000)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_yesterdays_events_have_their_hour_unless_none_was_given(units: Units, window: Window) -> None:
     for day in ("yesterday 23:47", "yesterday"):
         fields = f"seized_at={day}", "region=UZ-SU", "items=opium 1 kg powder", "vehicles=75K917MA"
@@ -385,8 +363,7 @@ def test_next_step_from_a_sealed_seizure_is_sealed_and_leaves_no_draft(units: Un
     assert "50C505CC" in question["fields"]["question"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_line_says_that_a_coming_day_is_read_as_last_years(window: Window) -> None:
     typed = {"name": "seized_at", "text": "15 марта 00:10", "chosen": "@1773500000000"}  # on 14 March 2026
     line = window.post("/new/seizure/line", typed).json

@@ -27,13 +27,12 @@ def window(units: Units) -> Iterator[Window]:
 
 
 def arrive(units: Units, record: str) -> str:
-    until(units.cluster.converged, 60, "both nodes hold the same")
-    until(lambda: "summary" in (units.nodes["tosheva"].ask("show", prefix=record) or {}), 60, "the node decrypts it")
+    until(units.cluster.converged, "both nodes hold the same")
+    until(lambda: "summary" in (units.nodes["tosheva"].ask("show", prefix=record) or {}), "the node decrypts it")
     return f"/r/{record}"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_one_form_in_two_windows_is_one_record_unless_the_officer_wants_a_second(window):
     form = SEIZURE | {":began": 21}
     first = window.send("/new/seizure", form | {":once": "one window"})
@@ -147,8 +146,7 @@ def test_form_that_began_with_a_sealed_seizure_is_not_published_unasked(units, w
     assert [*buttons(window.post("/new/evidence", unsealed).json["dialog"])] == ["Let every agency read it"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("is_cancelled", [False, True])
 def test_seizure_from_a_sealed_alert_reaches_its_sender(units, window, is_cancelled):
     alert = units.write("karimov", "alert", "send", "--to=imt-4", "--sealed", "--target=75L604TB", "--yes", "Stop")
@@ -158,7 +156,7 @@ def test_seizure_from_a_sealed_alert_reaches_its_sender(units, window, is_cancel
     form = form_inputs(window.get(address)) | SEIZURE
     assert form[":readers"] == ["imt-4, oct"]
     window.send("/new/seizure", form | {"vehicles": "75L604TB"}, press=[AGREE])
-    until(lambda: units.run("karimov", "find", "type:seizure", "75L604TB")["hits"], 60, "the sender reads it")
+    until(lambda: units.run("karimov", "find", "type:seizure", "75L604TB")["hits"], "the sender reads it")
 
 
 def test_plain_record_of_a_truck_does_not_unseal_the_seizure_that_its_sealed_alert_leads_to(units, window):
@@ -196,8 +194,7 @@ def test_draft_that_a_terminal_has_signed_is_not_signed_again_unasked(units, win
     assert [*buttons(window.post("/new/seizure", form).json["dialog"])] == ["Sign it here"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_guest_sees_their_own_step_at_once(units):
     case = units.write("karimov", "add", "case", "title=Lochin", "--to=oct", "--yes")
     units.run("karimov", "tell", case, "--to=imt-4", "--yes")

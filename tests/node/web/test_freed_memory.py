@@ -11,8 +11,7 @@ from tests.support.cluster import until
 from tests.support.page_world import Window, page_process, running_units
 
 pytestmark = [
-    pytest.mark.slow,
-    pytest.mark.ci,
+    pytest.mark.medium,
     pytest.mark.live,
     pytest.mark.skipif(os.geteuid() != 0, reason="only root may read the memory of the page"),
 ]
@@ -45,4 +44,4 @@ def test_lock_leaves_no_word_of_a_sealed_record(tmp_path):
         window.get(window.send("/links", {"query": WORDS[0]}))
         assert find_words(pid) == {*WORDS}
         window.post("/lock")
-        until(lambda: not find_words(pid), 10, "the words are overwritten")
+        until(lambda: not find_words(pid), "the words are overwritten")

@@ -108,8 +108,7 @@ def test_window_has_its_own_profile_and_no_secret_in_its_arguments(
     assert browser.folder.is_relative_to(tmp_path / ("snap/chromium/common" if is_snap else "run"))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_browser_that_fails_ends_the_page_with_its_last_words(units: Units, tmp_path: Path) -> None:
     scripts = {"chromium": "echo noise >&2; echo Missing X server >&2; exit 1", "notify-send": 'echo "$@" > "$0.text"'}
     for name, script in scripts.items():
@@ -168,8 +167,7 @@ def test_files_open_without_rights_or_go_to_one_folder_that_lock_offers_to_empty
     assert not saved.exists()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_next_person_finds_nothing(units: Units, entered: Served) -> None:
     client, record = entered.window, units.write("karimov", "add", "vehicle", f"plate={PLATE}")
     found = client.send("/find", {"words": PLATE})
@@ -207,8 +205,7 @@ def test_on_a_shared_account_every_signature_asks(units: Units, page: Served, mo
     assert 'action="/enter"' in client.get("/")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_page_ends_once_no_window_is_open(units: Units, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     key = tmp_path / "exercise.key"
     keyfile.create_key_file(key, seeded("tosheva"), b"", OFFICERS["tosheva"], cost=keyfile.COSTS["none"])

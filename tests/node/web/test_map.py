@@ -13,7 +13,7 @@ from node.system.clock import wall_ms
 from node.web.core.rendering import static_files
 from protocol import list_limits
 from protocol.zone import written
-from tests.support.cluster import HANGS_S, until
+from tests.support.cluster import until
 from tests.support.page_world import Units, Window, running_units, serving
 
 POINT = {"latitude": "38.27", "longitude": "67.90"}
@@ -80,8 +80,7 @@ def pins(screen: str) -> list[tuple[str, str, str]]:
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_points_are_numbered_in_order_of_time(night: tuple[Units, Window], monkeypatch: pytest.MonkeyPatch) -> None:
     units, window = night
 
@@ -139,8 +138,7 @@ def test_points_are_numbered_in_order_of_time(night: tuple[Units, Window], monke
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_location_teaches_only_its_readers_and_only_while_it_stands(night: tuple[Units, Window]) -> None:
     units, window = night
 
@@ -168,7 +166,7 @@ def test_location_teaches_only_its_readers_and_only_while_it_stands(night: tuple
     assert marked[:7] not in str(units.run("karimov", "consultations"))
     screen = window.get(window.send("/purpose", {"why": "case 7", ":back": address}))
     assert ("40.8", "Garaj · mia") in taught(screen)
-    until(lambda: marked[:7] in str(units.run("karimov", "consultations")), HANGS_S, "the reading is logged")
+    until(lambda: marked[:7] in str(units.run("karimov", "consultations")), "the reading is logged")
     window.get("/")  # which ends the purpose
 
     units.write("tosheva", "retract", sealed, "A mistake")

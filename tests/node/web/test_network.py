@@ -18,7 +18,7 @@ def units(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Units]:
     with pytest.MonkeyPatch.context() as patch, running_units(tmp_path_factory.mktemp("network"), 2) as running:
         patch.setenv("HOME", str(running.folder))
         patch.setattr("node.web.core.request.STATUS_S", 1e-9)
-        until(lambda: running.nodes["tosheva"].status()["peers"], 60, "a link")
+        until(lambda: running.nodes["tosheva"].status()["peers"], "a link")
         yield running
 
 
@@ -32,8 +32,7 @@ def row_of_oct(window: Window) -> str:
     return re.search('(?s)id="unit-oct".*?</tr>', window.get("/network"))[0]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_row_names_only_those_who_are_on_duty_today(units: Units, window: Window) -> None:
     for officer, period in (("Former", "to=2020-05"), ("Present", "from=2020"), ("Future", "from=2999-01-01")):
         units.write("tosheva", "add", "roster", "unit=oct", f"officer={officer}", period)
@@ -43,17 +42,15 @@ def test_row_names_only_those_who_are_on_duty_today(units: Units, window: Window
     assert "Every connected node has answered" in window.get(window.send("/network/check"))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_unit_that_is_not_heard_is_named_on_every_screen(units: Units, window: Window) -> None:
     units.nodes["karimov"].kill()
-    until(lambda: not units.nodes["tosheva"].status()["peers"], 60, "no link")
+    until(lambda: not units.nodes["tosheva"].status()["peers"], "no link")
     assert "No contact for" in row_of_oct(window)
     assert "Not heard from: oct" in window.get("/cases").partition("<footer")[2]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_drive_carries_an_alert_between_stopped_nodes(units: Units, window: Window, tmp_path: Path) -> None:
     for node in units.cluster.nodes:
         node.kill()
@@ -66,8 +63,7 @@ def test_drive_carries_an_alert_between_stopped_nodes(units: Units, window: Wind
     assert "Carried by hand" in window.get("/")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_stopped_node_is_started_from_the_page(units: Units, window: Window) -> None:
     for node in units.nodes.values():
         node.kill()

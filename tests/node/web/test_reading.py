@@ -47,8 +47,7 @@ def on_page(window: Window, address: str) -> str:
     return content
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_alert_in_force_is_not_lost_behind_newer_matches(units: Units, window: Window) -> None:
     alert = units.write("karimov", "alert", "send", "--to=imt-4", "--target=Saidov Rustam", "Armed. Detain him.")
     people = units.folder / "people.jsonl"
@@ -59,8 +58,7 @@ def test_alert_in_force_is_not_lost_behind_newer_matches(units: Units, window: W
     assert content.index(alert[:7]) < content.index("Saidov Number")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_search_warns_of_a_dead_link(units: Units, window: Window, monkeypatch: pytest.MonkeyPatch) -> None:
     links = {"answering": 1, "silent": [{"name": "scc-hq", "heard_ms": 0}], "resting": [], "not_heard": []}
     monkeypatch.setattr("node.app.network.freshness.send", lambda _node, _request: links)
@@ -69,8 +67,7 @@ def test_search_warns_of_a_dead_link(units: Units, window: Window, monkeypatch: 
     assert warning in on_page(window, window.send("/find", {"words": "Nobody"}))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_mistyped_id_gets_the_nearest_one(units: Units, window: Window) -> None:
     record = units.write("karimov", "add", "case", "title=Mistyped")
     mistyped = record[:9] + ("0" if record[9] != "0" else "1")
@@ -103,8 +100,7 @@ def test_record_under_an_erasure_order_shows_the_order_and_no_content(units: Uni
     assert "Termiz" not in content
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_figures_say_that_similar_reports_count_twice(units: Units, window: Window) -> None:
     fields = ("seized_at=yesterday 12:00", "place=Termiz", "region=UZ-SU", "items=geroin 2 kg kukun")
     for officer in ("karimov", "tosheva"):

@@ -43,8 +43,7 @@ def main_action(window: Window, record: str) -> str:
 # The first test needs a ledger without a case.
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_add_to_a_case_can_start_one(units: Units, window: Window) -> None:
     first, second = (units.write("karimov", "add", "person", f"names={name}") for name in ("Olim Bek", "Anvar Xon"))
     form = window.get(window.send(f"/r/{first[:20]}/case"))
@@ -55,8 +54,7 @@ def test_add_to_a_case_can_start_one(units: Units, window: Window) -> None:
     assert [link["to"] for link in units.run("karimov", "show", second)["links"]] == [case.removeprefix("/r/")]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_main_action_of_a_message_follows_its_state_and_the_officers_part(units: Units, window: Window) -> None:
     question = units.write("karimov", "ask", "imt-4", "Whose car is it?")
     assert main_action(window, question) == "Answer"
@@ -70,8 +68,7 @@ def test_main_action_of_a_message_follows_its_state_and_the_officers_part(units:
     assert main_action(window, units.write("tosheva", "alert", "send", "--to=oct", "Look out")) == "Update"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_main_action_leads_from_a_seizure_to_the_end_of_its_case(units: Units, window: Window) -> None:
     seizure = units.write("tosheva", *SEIZURE)
     assert main_action(window, seizure) == "Register an exhibit"
@@ -93,8 +90,7 @@ def test_main_action_leads_from_a_seizure_to_the_end_of_its_case(units: Units, w
     assert main_action(window, seizure) == "Restore the record"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_records_are_named_unless_that_needs_a_logged_reading(units: Units, window: Window) -> None:
     person = units.write("karimov", "add", "person", "names=Botir Ali")
     plain = units.write("karimov", "add", "case", "title=<b>Burgut</b>")
@@ -111,16 +107,14 @@ def test_records_are_named_unless_that_needs_a_logged_reading(units: Units, wind
     assert marked[:7] in text_of(part(screen, 'id="history"', "</section>"))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_warning_is_never_folded(units: Units, window: Window) -> None:
     units.write("karimov", "alert", "send", "--to=imt-4", "--target=30K555AA", "Armed driver")
     screen = window.get(window.send("/new/vehicle", {"plate": "30K555AA"}))
     assert "30K555AA is WANTED: 1 alert" in part(screen, 'id="outcome"', "</div>").partition("<details")[0]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_count_of_a_person_is_that_of_the_list_under_it(units: Units, window: Window) -> None:
     for name in ("Rahmonov Zafar", "Rahmonov Zafar", "Rahmanov Zafar"):
         units.write("karimov", "add", "person", f"names={name}", "date_of_birth=1985")
@@ -139,8 +133,7 @@ def test_form_begins_with_what_and_ends_with_its_readers(window: Window, type_na
         assert {"place", "activity_at"} <= set(re.findall(r'name="(\w+)"', form.partition("More fields")[0]))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_question_from_a_sealed_case_gives_one_banner(window: Window) -> None:
     case = window.send("/new/case", {"title": "Omega", ":readers": "imt-4, oct"}, press=[AGREE])
     form = form_inputs(window.follow(f"{case}/new/rfi")) | {"to": "oct", "question": "Is it known?"}
@@ -153,8 +146,7 @@ def test_question_from_a_sealed_case_gives_one_banner(window: Window) -> None:
     assert 'class="tag sealed"' in part(screen, 'id="record"', 'id="record-actions"')
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_case_that_is_started_from_a_protected_record_is_as_protected(units: Units, window: Window) -> None:
     record = window.send("/new/person", {"names": "Sirli Odam", ":readers": "imt-4", ":tlp": "AMBER"}, press=[AGREE])
     form = form_inputs(window.get(window.send(f"{record}/case", press=["Open a new case"])))

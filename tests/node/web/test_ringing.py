@@ -21,7 +21,7 @@ from tests.support.cluster import HANGS_S, until
 from tests.support.page_world import Units, running_units
 from tests.support.station_world import Device, page_json, pair, protect_keys, revoke, serving_station
 
-live = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
+live = [pytest.mark.live, pytest.mark.medium]
 
 
 def test_alert_that_was_only_counted_does_not_ring_when_it_gets_a_card() -> None:
@@ -52,7 +52,7 @@ class App:
             with connection.getresponse() as self.stream:
                 assert (self.stream.status, self.read_event()["event"]) == (200, "open")
                 yield
-        until(lambda: "is connected" not in self.phone.request("GET", "/pocket").text, HANGS_S, "the stream has ended")
+        until(lambda: "is connected" not in self.phone.request("GET", "/pocket").text, "the stream has ended")
 
     def read_event(self) -> dict[str, Any]:
         return json.loads(self.stream.readline())
@@ -235,7 +235,7 @@ class TestStation:
         command = [shutil.which("ntfy"), "subscribe", f"https://{app.host}/{app.topic}"]
         with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE) as client:
             try:
-                until(lambda: "The app is connected." in app.phone.get("/pocket"), HANGS_S, "it has connected")
+                until(lambda: "The app is connected." in app.phone.get("/pocket"), "it has connected")
                 send(units)
                 heard = json.loads(client.stdout.readline())
             finally:

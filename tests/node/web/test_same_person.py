@@ -9,7 +9,7 @@ import pytest
 from tests.support.page_world import Units, Window, buttons, running_units, serving
 from tests.support.subject_screens import SEIZURE, part, search, verdict
 
-pytestmark = [pytest.mark.slow, pytest.mark.ci, pytest.mark.live]
+pytestmark = [pytest.mark.medium, pytest.mark.live]
 
 
 @pytest.fixture(scope="module")

@@ -60,8 +60,7 @@ def shown(units: Units, address: str) -> Any:
     return units.run("tosheva", "show", address.removeprefix("/r/"))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_screens_keep_to_their_requests_and_bytes(
     units: Units, window: Window, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -87,8 +86,7 @@ def test_screens_keep_to_their_requests_and_bytes(
         assert sum(len(static_files()[file][0]) for file in set(re.findall('/static/[^"]*', html))) <= 56 * 1024
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("code", ["uz", "ru"])
 def test_no_english_is_left_in_any_form(window: Window, code: str) -> None:
     def phrases() -> set[str]:
@@ -106,8 +104,7 @@ def test_no_english_is_left_in_any_form(window: Window, code: str) -> None:
     assert {text for text in english & phrases() if text.rpartition("· ")[2].strip("◆ 12") not in names} == set()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_fifty_lines_mean_the_same_as_on_the_terminal(
     units: Units, window: Window, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -131,8 +128,7 @@ def test_fifty_lines_mean_the_same_as_on_the_terminal(
         assert shown(units, window.send("/new/seizure", form))["fields"] == on_terminal
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_line_that_reads_two_ways_is_asked_about(units: Units, window: Window) -> None:
     form = SEIZURE | {"items": ["opiy 5 g kukun", "geroin 1.020 kg kukun"]}
     refusal = window.post("/new/seizure", form).json
@@ -143,15 +139,13 @@ def test_line_that_reads_two_ways_is_asked_about(units: Units, window: Window) -
     assert "On record" in window.post("/new/seizure/line", {"name": "vehicles", "text": "01 в 204 са"}).json["html"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_form_that_comes_twice_is_signed_once(window: Window) -> None:
     first, again, other = (window.send("/new/case", {"title": "twice", ":once": once}) for once in "aab")
     assert first == again != other
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_draft_is_offered_again_until_it_is_sent_or_secret(units: Units, window: Window) -> None:
     form, drafts = SEIZURE | {":began": 7, "seized_at": "now"}, units.key("tosheva").with_suffix(".key.drafts")
     window.post("/new/seizure/draft", form | {"items": "geroin 24,"})
@@ -167,8 +161,7 @@ def test_draft_is_offered_again_until_it_is_sent_or_secret(units: Units, window:
     assert not drafts.exists()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_correction_changes_only_what_was_changed(units: Units, window: Window) -> None:
     address = window.send("/new/seizure", SEIZURE | {"narrative": "one\r\ntwo\u00a0", "suspects": "Kim Oleg"})
     form = form_inputs(window.get(f"{address}/correct"))
@@ -183,8 +176,7 @@ def test_correction_changes_only_what_was_changed(units: Units, window: Window) 
     assert shown(units, address)["fields"]["suspects"] == chosen["value"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_proposal_and_twin_take_one_button(units: Units, window: Window) -> None:
     fields = SEIZURE | {"seized_at": "20.05.2022 10:00", "vehicles": "40A111AA"}
     address = window.send("/new/seizure", fields)
@@ -199,8 +191,7 @@ def test_proposal_and_twin_take_one_button(units: Units, window: Window) -> None
     assert "The same seizure?" in window.post("/new/seizure", fields).json["dialog"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_alert_is_read_only_when_a_window_says_so_and_its_end_stands_first(units: Units, window: Window) -> None:
     def progress(record: str) -> Any:
         return units.nodes["tosheva"].ask("progress", records=[bytes.fromhex(record)])["rows"][0]["units"][0]
@@ -208,7 +199,7 @@ def test_alert_is_read_only_when_a_window_says_so_and_its_end_stands_first(units
     hidden, seen = (units.write("karimov", "alert", "send", "--to=imt-4", text) for text in ("hidden", "seen"))
     assert f'data-unread="{hidden}"' in window.get("/")
     window.post(f"/r/{seen}/read")
-    until(lambda: progress(seen)["read_ms"], 30, "read")
+    until(lambda: progress(seen)["read_ms"], "read")
     assert progress(hidden)["read_ms"] is None
     window.send(f"/r/{seen}/step/ack")
     assert progress(seen)["acknowledged_ms"]
@@ -219,8 +210,7 @@ def test_alert_is_read_only_when_a_window_says_so_and_its_end_stands_first(units
         assert re.search("(?s)CANCELLED[^<]*Child found.*Stop 60C414DA", re.sub("</?a[^>]*>", "", window.get(address)))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_seen_covers_only_what_the_screen_showed(units: Units, window: Window) -> None:
     units.write("karimov", "add", "case", "title=before the look")
     cursor = re.search(r'name="cursor" value="(\d+)"', window.get("/"))[1]
@@ -231,12 +221,11 @@ def test_seen_covers_only_what_the_screen_showed(units: Units, window: Window) -
 def readings(units: Units, officer: str, record: str) -> list[Any]:
     """Those of a record, once the node has written all that it noted: it does that after it has answered."""
     ask = partial(units.run, officer, "consultations", record)
-    until(lambda: not (found := ask())["pending"] and bool(found["rows"]), 20, "the readings are in the log")
+    until(lambda: not (found := ask())["pending"] and bool(found["rows"]), "the readings are in the log")
     return ask()["rows"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_one_look_at_a_marked_record_is_written_down_once(units: Units, window: Window) -> None:
     record = units.write("karimov", "add", "case", "title=Qizil furgon", "handling.tlp=AMBER")
     address = f"/r/{record}"
@@ -248,8 +237,7 @@ def test_one_look_at_a_marked_record_is_written_down_once(units: Units, window: 
     assert len(readings(units, "karimov", record)) == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_file_of_a_marked_record_is_refused_without_a_purpose_and_nothing_is_asked(window: Window) -> None:
     token = window.request("POST", "/upload", b"a picture", X_Name="a.png").json["token"]
     address = window.send("/new/case", {"title": "Surat", ":tlp": "AMBER", ":file": token})
@@ -263,8 +251,7 @@ def test_file_of_a_marked_record_is_refused_without_a_purpose_and_nothing_is_ask
     assert "--why" not in refusal.text
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_readers_are_shown_before_the_signature(units: Units, window: Window) -> None:
     form = {"to": "oct", "question": "Who is Lochin?", "urgency": "normal", ":sealed": "on"}
     dialog = window.post("/new/rfi", form).json["dialog"]
@@ -277,8 +264,7 @@ def test_readers_are_shown_before_the_signature(units: Units, window: Window) ->
     assert "A. Karimov" in window.post("/new/rfi", form).json["dialog"], "and the next time, too"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_exhibit_is_taken_with_its_differences_and_handed_on(units: Units, window: Window) -> None:
     record = units.write("karimov", "add", "evidence", "exhibit_no=9", "object=bag")
     give = units.write("karimov", "evidence", "give", record, "--to=imt-4", "--seal=B 1", "--mass=100")
@@ -291,8 +277,7 @@ def test_exhibit_is_taken_with_its_differences_and_handed_on(units: Units, windo
     assert "not taken yet" in window.get("/custody")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_review_keeps_or_erases_and_erasing_needs_the_passphrase(units: Units, window: Window) -> None:
     kept, erased = (
         units.write("tosheva", "add", "case", f"title=old {n}", "handling.review_at=2020-01-01") for n in "ab"
@@ -303,11 +288,10 @@ def test_review_keeps_or_erases_and_erasing_needs_the_passphrase(units: Units, w
     yes = button(window.post(address, form).json["dialog"])
     assert 'type="password"' in window.post(address, form | {":answer": yes}).json["dialog"]
     window.get(window.send(address, form | {":passphrase": PASSPHRASE}, press=[AGREE]))
-    until(lambda: not re.search("old [ab]", window.get("/review") + window.get(f"/r/{erased}")), 30, "closed")
+    until(lambda: not re.search("old [ab]", window.get("/review") + window.get(f"/r/{erased}")), "closed")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("name", sorted(set(type_names()) - {"seizure", "inject", "retention"}))
 def test_every_type_can_be_written_and_opened(window: Window, name: str) -> None:
     texts = {"to": "oct", "plate": "01A777BC", "msisdn": "90 123 45 67", "from": "01.03.2025 10:00", "radius_m": "50"}
@@ -321,8 +305,7 @@ def test_every_type_can_be_written_and_opened(window: Window, name: str) -> None
     assert form_inputs(window.get(f"{address}/correct"))[":seen"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_steps_on_a_sealed_marked_record(units: Units, window: Window) -> None:
     address = window.send("/new/case", {"title": "Burgut", ":tlp": "AMBER", ":readers": "Z. Tosheva"}, press=[AGREE])
     assert "Burgut" not in window.get(address)
@@ -337,8 +320,7 @@ def test_steps_on_a_sealed_marked_record(units: Units, window: Window) -> None:
     assert "RETRACTED" not in window.get(window.send(f"{address}/step/restore"))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_records_that_fit_no_schema_break_no_screen(units: Units, window: Window) -> None:
     """Another agency may write with any program."""
     bodies = [
@@ -356,8 +338,7 @@ def test_records_that_fit_no_schema_break_no_screen(units: Units, window: Window
     assert [address for address in addresses if window.request("GET", address).status != 200] == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_garbage_gets_a_sentence(window: Window) -> None:
     for address in ("/r/zz", "/r/abcdef0", "/new/x", "/x", "/picture?since=x", "/new/case?draft=x", "/r/abc/file/x"):
         assert window.request("GET", address).status in (200, 404, 422), address
@@ -368,8 +349,7 @@ def test_garbage_gets_a_sentence(window: Window) -> None:
     assert "<svg" in window.get("/picture/report")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_answer_counts_only_for_the_words_that_were_shown() -> None:
     def ask(readers: str, *tokens: str) -> bool:
         dialogue = Dialogue(tokens)

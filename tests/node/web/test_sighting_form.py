@@ -24,8 +24,7 @@ def window(town):
         yield served.window
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(
     ("plate", "readers", "says"), [("75K917MA", None, "Every agency"), ("75K918MA", ["mia-hq"], "Tosheva")]
 )
@@ -43,8 +42,7 @@ def test_banner_leads_to_a_form_that_knows_the_target_and_the_stop_joins_its_sto
     assert "Boysun" not in window.get(window.send("/find", {"words": "01A777BC"})).partition('<ol class="events">')[2]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_summary_of_a_stop_shows_the_point_that_was_read_from_a_link(window):
     alert = send(TOSHEVA, "mia-hq", "01A778BC")
     fields = {"outcome": "seen", "target": "01A778BC", "position": "https://osm.org/search?lat=37.2841&lon=67.3583"}
@@ -63,8 +61,7 @@ def test_own_stopped_alert_stands_once_on_the_first_screen(window):
     assert re.findall(f'id="(answer|awaited)-{alert[:7]}', window.get("/")) == ["answer"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_senders_card_cancels_the_alert_only_after_naming_all_its_targets(town, window):
     alert = send(KARIMOV, "scc-hq", "60C414DA", "60C415DA")
     TOSHEVA.step(alert, "sighting", outcome="stopped", target="60C414DA")
@@ -77,8 +74,7 @@ def test_senders_card_cancels_the_alert_only_after_naming_all_its_targets(town, 
     assert f"/r/{alert}/found" not in window.get("/frame")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(("words", "is_doubtful"), [("Saidov Karim", True), ("Саидов Рустам 1984", False)])
 def test_stop_of_a_father_is_not_offered_as_that_of_his_wanted_son(window, words, is_doubtful):
     alert = send(TOSHEVA, "mia-hq", "Saidov Rustam Karimovich 1984")
@@ -87,8 +83,7 @@ def test_stop_of_a_father_is_not_offered_as_that_of_his_wanted_son(window, words
     assert ('type="hidden" name="target"' in form) != is_doubtful
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_form_that_copies_another_agencys_limited_record_says_so_even_if_its_link_is_unticked(town, window):
     tip = town.report("Denov vehicles=40A111BB handling.codes=H2 --to mia-hq", "Tosheva")
     window.send("/purpose", {"why": "case 7", ":back": f"/r/{tip}"})
@@ -96,8 +91,7 @@ def test_form_that_copies_another_agencys_limited_record_says_so_even_if_its_lin
     assert "Without the consent of scc" in window.get(address)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_form_that_a_sealed_update_has_overtaken_names_that_update(town, window):
     alert = send(KARIMOV, "scc-hq", "25L901AA")
     update = town.json(f"alert send --update {alert} --sealed More --yes", "Karimov")["ids"][0]
@@ -106,8 +100,7 @@ def test_form_that_a_sealed_update_has_overtaken_names_that_update(town, window)
     assert "informer" not in town.ok(f"show {alert}", "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(("target", "words"), [
     ("74A001AA, 74A002AA", "74A002AA"), ("Aminov Akmal va Berdiyev Davron", "Berdiyev Davron"),
     ("Ergashev Olim 1980, Cobalt 74A003AA", "74A003AA"),
@@ -123,16 +116,14 @@ def test_stop_is_only_of_that_part_of_a_target_which_was_looked_up(town, window,
     assert f'value="{words}"' in window.follow(f"/r/{alert}/new/seizure")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_one_report_can_stop_all_targets_of_an_alert(town):
     send(TOSHEVA, "mia-hq", "74 A 011 AA / 74 A 012 AA")
     town.ok("alert sighting 74A011AA,74A012AA stopped", "Karimov")
     assert "TARGET STOPPED" in town.ok("find 74A011AA", "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_two_wanted_men_in_one_report_are_not_taken_for_namesakes(town):
     for name in ("Nurmatov Rustam 1984", "Qosimov Olim 1990"):
         send(TOSHEVA, "mia-hq", name)
@@ -142,8 +133,7 @@ def test_two_wanted_men_in_one_report_are_not_taken_for_namesakes(town):
     assert "TARGET STOPPED" in town.ok("find Qosimov Olim 1990", "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_cancelling_asks_about_a_target_that_only_a_later_update_wants(town, window):
     alert = send(KARIMOV, "scc-hq", "95T111TT")
     town.ok(f"alert send --update {alert} --target 95T111TT --target 95T222TT --yes", "Saidov")
@@ -153,8 +143,7 @@ def test_cancelling_asks_about_a_target_that_only_a_later_update_wants(town, win
     assert "95T222TT" not in town.run("wanted", "Karimov")[1]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_open_form_does_not_cancel_a_target_that_was_added_meanwhile(town, window):
     alert = send(KARIMOV, "scc-hq", "75B101AA")
     town.ok(f"fix {alert} targets+=75B201BB", "Saidov")
@@ -165,8 +154,7 @@ def test_open_form_does_not_cancel_a_target_that_was_added_meanwhile(town, windo
     assert "75B201BB" not in town.run("wanted", "Karimov")[1]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(("words", "choices"), [("15E151EE", []), ("Aliyev V.", ["Aliyev V."])])
 def test_what_is_only_possibly_wanted_can_be_reported_as_it_is(town, window, words, choices):
     alert = town.json("alert send --to mia-hq --target 'Aliyev Vali' 'He drives 15E151EE' --yes", "Tosheva")["ids"][0]
@@ -184,8 +172,7 @@ def test_first_of_several_targets_is_not_chosen_for_a_stop_by_itself():
     assert _find_looked_up(None, "", ["01A779BC", "01A780BC"]) == ""
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_seizure_from_a_stop_has_all_that_was_just_stopped_also_after_an_update(town, window):
     alert = send(TOSHEVA, "mia-hq", "40K111AA", "40K222AA", "40K333AA")
     KARIMOV.step(alert, "sighting", outcome="stopped", target="40K111AA", place="Boysun")
@@ -196,8 +183,7 @@ def test_seizure_from_a_stop_has_all_that_was_just_stopped_also_after_an_update(
     assert [text in values for text in ("40K111AA", "40K222AA", "Boysun", "40K333AA")] == [True, True, True, False]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_stop_form_ticks_what_the_last_look_up_found(window):
     alert = send(TOSHEVA, "mia-hq", "40K444AA", "40K555AA")
     window.get(window.send("/find", {"words": "40K555AA"}))

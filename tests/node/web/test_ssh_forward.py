@@ -10,7 +10,7 @@ from shutil import which
 
 import pytest
 
-from tests.support.cluster import HANGS_S, until
+from tests.support.cluster import until
 from tests.support.namespaces import HAMKOR, HQ, Sites, open_sites
 from tests.support.page_world import OFFICERS, PASSPHRASE, Units
 from tests.support.paths import ROOT
@@ -54,8 +54,7 @@ def fetch(sites: Sites, address: str, *options: str) -> tuple[int, str]:
     return int(printed[-3:]), printed[:-3]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_officer_works_through_a_forward_and_nobody_else_can(sites: Sites) -> None:
     units, folder = Units(sites.folder, 1), sites.folder
     environment = ("env", f"PYTHONPATH={ROOT}", f"XDG_RUNTIME_DIR={folder}", f"TMPDIR={folder}", "LC_ALL=C.UTF-8")
@@ -84,12 +83,11 @@ def test_officer_works_through_a_forward_and_nobody_else_can(sites: Sites) -> No
     assert len(units.run("tosheva", "find", "boysun")["hits"]) == 1
 
     login.terminate()
-    until(lambda: f":{PORT}" not in sites.run("hq", "ss", "-Hltn")[1], HANGS_S, "the page ends with the login", 0.2)
+    until(lambda: f":{PORT}" not in sites.run("hq", "ss", "-Hltn")[1], "the page ends with the login", poll_s=0.2)
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_port_that_another_program_holds_gives_no_address(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     units = Units(tmp_path, 1)
     monkeypatch.setattr("node.web.server.close_to_others", lambda: None)

@@ -30,7 +30,7 @@ from node.web.core.gate import HeaderGate
 from node.web.station import listener, workplace
 from node.web.station.addresses import ALLOWED, FORBIDDEN
 from node.web.station.server import StationServer
-from tests.support.cluster import HANGS_S, seeded, until
+from tests.support.cluster import seeded, until
 from tests.support.page_world import OFFICERS, PASSPHRASE, KeyInThisProcess, Units, buttons
 from tests.support.ports import free_ports
 from tests.support.station_world import (
@@ -111,8 +111,7 @@ def test_public_address_is_refused_also_behind_a_name(monkeypatch: pytest.Monkey
         assert str(listener.private_address(host)) == host
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_pairing_prints_a_qr_code_of_its_address_on_one_screen(
     units: Units, station: StationServer, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -125,8 +124,7 @@ def test_pairing_prints_a_qr_code_of_its_address_on_one_screen(
     assert Device(address).redeem(address).status == 303
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_pairing_refuses_what_cannot_work(units: Units, phone: Device, tmp_path: Path) -> None:
     create_key_file(tmp_path / "open.key", seeded("karimov"), b"", OFFICERS["karimov"], cost=COSTS["none"])
     key = str(units.key("tosheva"))
@@ -138,8 +136,7 @@ def test_pairing_refuses_what_cannot_work(units: Units, phone: Device, tmp_path:
     assert [(row["name"], row["officer"]) for row in page_json("--devices")["devices"]] == [("phone", "Z. Tosheva")]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_code_works_once_and_for_ten_minutes(
     units: Units, station: StationServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -155,14 +152,13 @@ def test_code_works_once_and_for_ten_minutes(
     assert [Device(code).redeem(address).status for address in (code, replaced, withdrawn)] == [401] * 3
     monkeypatch.setattr(devices, "machine_ms", lambda: now_ms + 601_000)
     assert Device(late).redeem(late).status == 401
-    until(lambda: not [*station_folder().glob("*.code")], HANGS_S, "the old code is deleted")
+    until(lambda: not [*station_folder().glob("*.code")], "the old code is deleted")
     assert "Z. Tosheva" in device.get("/")
     assert device.redeem(new_code(units, "phone-2")).status == 303
     assert logged("phone") == ["code made", "code made", "paired", "unpaired paired again"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_device_and_code_of_one_home_open_no_other(units: Units, phone: Device, tmp_path: Path) -> None:
     def cookie_name(home: Path) -> str:
         return f"__Host-hamkor-{sha256(str(home.resolve()).encode()).hexdigest()[:8]}"
@@ -215,8 +211,7 @@ def test_strangers_cannot_take_the_connections_of_devices(units: Units, station:
 
 
 @pytest.mark.usefixtures("_key_in_this_process")
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_device_gets_one_key_and_nothing_of_the_machine(units: Units, phone: Device, tmp_path: Path) -> None:
     (saved := tmp_path / "hamkor-saved" / "a.txt").parent.mkdir()
     saved.touch()
@@ -230,8 +225,7 @@ def test_device_gets_one_key_and_nothing_of_the_machine(units: Units, phone: Dev
     assert saved.exists()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_unpairing_ends_the_key_process_and_the_threads(station: StationServer, phone: Device) -> None:
     before = set(threading.enumerate())
     phone.enter()
@@ -239,13 +233,12 @@ def test_unpairing_ends_the_key_process_and_the_threads(station: StationServer, 
     assert len(own_threads) == 2, "the page's worker, and the one that waits for the key process"
     assert page_json("--unpair", "phone")["unpaired"]["officer"] == "Z. Tosheva"
     assert phone.request("GET", "/").status == 401
-    until(lambda: not any(thread.is_alive() for thread in own_threads), HANGS_S, "its threads and process end")
+    until(lambda: not any(thread.is_alive() for thread in own_threads), "its threads and process end")
     assert sorted(logged("phone")[2:]) == ["locked unpaired", "signed in", "unpaired by command"]
 
 
 @pytest.mark.usefixtures("_key_in_this_process")
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_removing_the_key_file_locks(units: Units, station: StationServer, tmp_path: Path) -> None:
     device = pair("pc", Path(shutil.copy(units.key("karimov"), tmp_path)))
     device.enter()
@@ -254,8 +247,7 @@ def test_removing_the_key_file_locks(units: Units, station: StationServer, tmp_p
     assert logged("pc")[-2:] == ["signed in", "locked revoked"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.usefixtures("_key_in_this_process")
 def test_silence_locks_but_keeps_the_typing_and_what_was_signed(
     station: StationServer, phone: Device, monkeypatch: pytest.MonkeyPatch
@@ -278,15 +270,14 @@ def test_silence_locks_but_keeps_the_typing_and_what_was_signed(
 
 
 @pytest.mark.usefixtures("_key_in_this_process")
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_admin_sets_the_time_of_silence_while_the_station_runs(
     station: StationServer, phone: Device, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     phone.enter()
     assert main(["page", "--lock-after=1"]) == 2
     page_json("--lock-after=60")
-    until(lambda: 'data-lock-s="3600"' in phone.get("/frame"), HANGS_S, "the tab is told")
+    until(lambda: 'data-lock-s="3600"' in phone.get("/frame"), "the tab is told")
     now_s = workplace.seconds_since_boot()
     monkeypatch.setattr(workplace, "seconds_since_boot", lambda: now_s + 3500)
     assert phone.is_entered
@@ -295,8 +286,7 @@ def test_admin_sets_the_time_of_silence_while_the_station_runs(
 
 
 @pytest.mark.usefixtures("_key_in_this_process")
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_empty_sign_ins_are_not_counted(phone: Device) -> None:
     assert all(phone.enter("").status == 401 for _try in range(6))
     assert "wrong passphrase" not in logged("phone")
@@ -304,8 +294,7 @@ def test_empty_sign_ins_are_not_counted(phone: Device) -> None:
     assert phone.is_entered
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_pairing_follows_the_browser_and_sign_in_warns_an_old_one(units: Units, station: StationServer) -> None:
     device = Device(address := new_code(units))
     device.headers["Accept-Language"] = "ru-RU,ru;q=0.9"
@@ -316,8 +305,7 @@ def test_pairing_follows_the_browser_and_sign_in_warns_an_old_one(units: Units, 
     assert "Chrome 109" not in device.get("/", User_Agent="Chrome/109.0.0.0")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_pairing_speaks_the_stations_language_unless_another_is_chosen(
     units: Units, station: StationServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -345,8 +333,7 @@ def test_large_response_is_given_to_the_server_in_pieces() -> None:
     assert [message.get("more_body", False) for message in messages[1:]] == [True] * 4 + [False]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_of_many_wrong_passphrases_at_once_only_five_are_tried(phone: Device) -> None:
     assert "unpaired: 4" in phone.enter("wrong").text
     phone.enter()
@@ -357,8 +344,7 @@ def test_of_many_wrong_passphrases_at_once_only_five_are_tried(phone: Device) ->
     assert page_json("--devices") == {"devices": []}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_wrong_passphrases_add_up_over_restarts_and_dialogs(units: Units) -> None:
     home, address = units.nodes["tosheva"].home, f"{HOST}:{free_ports(1)[0]}"
     with serving_station(home, address):
@@ -381,8 +367,7 @@ def test_wrong_passphrases_add_up_over_restarts_and_dialogs(units: Units) -> Non
     assert "unpaired wrong passphrases" in logged("phone")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_waiting_files_share_one_limit_and_push_out_only_their_own(
     units: Units, phone: Device, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -399,8 +384,7 @@ def test_waiting_files_share_one_limit_and_push_out_only_their_own(
     ]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_garbage_writes_nothing_to_the_journal_and_the_last_address_is_served_again(units: Units) -> None:
     home, address = units.nodes["tosheva"].home, f"{HOST}:{free_ports(1)[0]}"
     with station_process(home, address):
@@ -420,8 +404,7 @@ def test_garbage_writes_nothing_to_the_journal_and_the_last_address_is_served_ag
 
 
 @pytest.mark.usefixtures("_key_in_this_process")
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_certificate_warns_from_sixty_days_before_it_expires(
     phone: Device, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -434,8 +417,7 @@ def test_certificate_warns_from_sixty_days_before_it_expires(
             assert warning in text if warning else "certificate" not in text
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_agency_supplies_its_own_certificate(units: Units, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     home, (authority, own) = units.nodes["tosheva"].home, certificate._create_certificates(HOST)
     station_folder().mkdir()
@@ -451,8 +433,7 @@ def test_agency_supplies_its_own_certificate(units: Units, tmp_path: Path, capsy
     assert not certificate.authority_path(HOST).exists()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_bare_address_works_with_a_warning_and_no_authority_key_is_stored(units: Units) -> None:
     with serving_station(units.nodes["tosheva"].home, f"127.0.0.1:{free_ports(1)[0]}") as server:
         assert "Prefer a name" in server.address_notices()[-1].text

@@ -15,11 +15,11 @@ from node.api.request import send
 from node.web.core.signing import PageSession
 from node.web.station.addresses import ALLOWED
 from node.web.station.server import StationServer
-from tests.support.cluster import HANGS_S, until
+from tests.support.cluster import until
 from tests.support.page_world import OFFICERS, PLATE, Reply, Units, buttons, running_units
 from tests.support.station_world import Device, logged, pair, protect_keys, revoke, serving_station
 
-pytestmark = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
+pytestmark = [pytest.mark.live, pytest.mark.medium]
 SEIZURE = {"seized_at": "14.03.2025 22:40", "place": "Termiz", "items": "geroin 2 kg kukun", "vehicles": PLATE}
 
 
@@ -180,7 +180,7 @@ def test_every_logged_reading_is_signed_by_its_officer(
 
 def test_revocation_locks_without_a_request(units: Units, workers: list[Worker]) -> None:
     revoke(units, "karimov")
-    until(lambda: logged("karimov")[-1] == "locked revoked", HANGS_S, "the key is locked")
+    until(lambda: logged("karimov")[-1] == "locked revoked", "the key is locked")
     assert workers[1].device.enter().status == 401
     assert logged("karimov")[-1] == "sign-in refused not certified"
     assert workers[0].device.is_entered

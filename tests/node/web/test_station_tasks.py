@@ -5,10 +5,10 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.support.cluster import HANGS_S, until
+from tests.support.cluster import until
 from tests.support.page_world import AGREE, Units, form_inputs, running_units, serving
 
-pytestmark = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
+pytestmark = [pytest.mark.live, pytest.mark.medium]
 
 
 @pytest.fixture(scope="module")
@@ -23,7 +23,7 @@ def test_handover_to_a_person_or_a_laboratory_is_confirmed(units: Units) -> None
         served.window.enter()
         for number, receiver in enumerate(("A. Karimov", "City laboratory")):
             exhibit = units.write("tosheva", "add", "evidence", f"exhibit_no=E-{number}", "object=bag")
-            until(units.cluster.converged, HANGS_S, "both nodes hold the same")
+            until(units.cluster.converged, "both nodes hold the same")
             fields = {"to": receiver, "seal_no": "A1", "net_mass_g": "5"}
             answers = [AGREE] if receiver == "City laboratory" else []  # it is outside the network
             assert "Sent to oct" in served.window.get(served.window.send(f"/r/{exhibit}/step/give", fields, answers))

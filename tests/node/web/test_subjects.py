@@ -48,8 +48,7 @@ def test_only_one_whole_plate_phone_or_name_is_a_subject(words: str, text: str |
     assert (subject and subject.text) == text
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.live
 def test_plate_has_its_alert_facts_events_and_associates(units: Units, window: Window) -> None:
     plate = "01A777BC"
@@ -73,8 +72,7 @@ def test_plate_has_its_alert_facts_events_and_associates(units: Units, window: W
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_timeline_marks_exactly_the_alerts_in_force(units: Units, window: Window) -> None:
     send = ("alert", "send", "--to=imt-4", "--target=10C555DE")
     plain, disputed, ended = (units.write("karimov", *send, text) for text in ("Stop it", "Search it", "Follow it"))
@@ -85,8 +83,7 @@ def test_timeline_marks_exactly_the_alerts_in_force(units: Units, window: Window
     assert {short for short, classes in events if "wrong" in classes} == {plain[:7], disputed[:7]}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.live
 def test_people_are_joined_by_name_and_year(units: Units, window: Window) -> None:
     born_1984 = units.write("karimov", "add", "person", "names=Саидов Рустам", "date_of_birth=1984-05-17")
@@ -128,8 +125,7 @@ def test_id_in_the_search_box_opens_its_record(units: Units, window: Window) -> 
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_subject_counts_the_records_that_it_does_not_show(
     units: Units, window: Window, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -146,8 +142,7 @@ def test_subject_counts_the_records_that_it_does_not_show(
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_subject_says_how_many_of_its_records_are_retracted(units: Units, window: Window) -> None:
     plate = "95Z952ZZ"
     seizure = units.write("tosheva", *SEIZURE, f"vehicles={plate}", "--yes")
@@ -175,8 +170,7 @@ def add_seizures(units: Units, rows: list[dict[str, object]]) -> None:
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_subject_cuts_only_its_lists(window: Window, courier: str) -> None:
     address = window.send("/find", {"words": courier})
     screen = window.get(address)
@@ -191,8 +185,7 @@ def test_subject_cuts_only_its_lists(window: Window, courier: str) -> None:
 
 @pytest.mark.live
 @pytest.mark.parametrize("form", [{"entity": "Person:Normatov Sherzod"}, {"query": "Normatov"}])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_chart_opens_with_an_excerpt_that_keeps_its_alert(window: Window, courier: str, form: dict[str, str]) -> None:
     address = window.send("/links", form)
     screen = window.get(address)
@@ -269,8 +262,7 @@ def test_ordinary_words_are_searched_as_a_name_only_if_their_table_has_it(
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_plate_with_many_records_keeps_its_older_alert_and_facts(
     units: Units, window: Window, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -311,8 +303,7 @@ def test_a_suspects_line_shows_a_declined_or_a_near_alert(units: Units, window: 
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_sealed_and_marked_records_keep_their_protection(units: Units, window: Window) -> None:
     window.send("/new/vehicle", {"plate": "75H001HA", "owner": "Lochin Bek", ":readers": "oct"}, press=[AGREE])
     units.write("karimov", "add", "vehicle", "plate=75H001HA", "make=Burgut", "handling.tlp=AMBER")
@@ -326,8 +317,7 @@ def test_sealed_and_marked_records_keep_their_protection(units: Units, window: W
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_form_that_begins_on_a_marked_plate_keeps_the_mark_or_warns(units: Units, window: Window) -> None:
     units.write("karimov", "add", "vehicle", "plate=75H002HA", "handling.tlp=AMBER", "handling.codes=H1")
     address = window.send("/find", {"words": "75H002HA"})
@@ -337,8 +327,7 @@ def test_form_that_begins_on_a_marked_plate_keeps_the_mark_or_warns(units: Units
     assert (form[":tlp"], form["handling.codes"]) == (["AMBER"], ["H1"])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_plate_beside_its_make_in_a_target_is_not_called_only_in_the_text(units: Units, window: Window) -> None:
     alert = units.write("karimov", "alert", "send", "--to=imt-4", "--target=oq Cobalt 30 B 456 CA", "Stop")
     assert caveats(search(window, "30B456CA")) == {alert[:7]: ""}

@@ -10,7 +10,7 @@ from tests.support.sealed_town import PASSPHRASE
 from tests.support.sealed_town import town as town
 from tests.support.writing_officers import KARIMOV, PAST, TOSHEVA
 
-pytestmark = [pytest.mark.slow, pytest.mark.ci]
+pytestmark = pytest.mark.medium
 SAME = {"seal_no": "A1", "net_mass_g": "1000"}
 
 

@@ -28,8 +28,7 @@ def waiting_ids(html: str) -> list[str]:
     return re.search(r'data-waiting="([^"]*)"', html)[1].split()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_exhibit_waits_on_now_until_it_is_taken(units: Units, window: Window) -> None:
     exhibit = units.write("karimov", "add", "evidence", "exhibit_no=E-17", "object=packets")
     give = units.write("karimov", "evidence", "give", exhibit, "--to=imt-4", "--seal=A1", "--mass=100")
@@ -44,8 +43,7 @@ def test_exhibit_waits_on_now_until_it_is_taken(units: Units, window: Window) ->
     assert exhibit[:7] not in waiting_ids(window.get("/"))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_exhibit_that_is_given_twice_warns_on_its_seizure_and_case(units: Units, window: Window) -> None:
     seizure = units.write("karimov", "add", "seizure", "seized_at=now", "region=UZ-SU", "items=opiy 5 g kukun")
     exhibit = units.write("karimov", "add", "evidence", "exhibit_no=E-21", "object=bag", f"record={seizure}")
@@ -67,8 +65,7 @@ def test_exhibit_that_is_given_twice_warns_on_its_seizure_and_case(units: Units,
     assert "GIVEN TWICE" in window.get(f"/r/{case}").partition('id="story"')[2].partition("</section>")[0]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_exhibit_given_to_another_unit_is_not_offered_for_taking(units: Units, window: Window) -> None:
     exhibit = units.write("tosheva", "add", "evidence", "exhibit_no=E-18", "object=bag")
     assert f"/r/{exhibit}/step/give" in window.get("/custody")
@@ -78,8 +75,7 @@ def test_exhibit_given_to_another_unit_is_not_offered_for_taking(units: Units, w
     assert f"/r/{give}/step/take" not in custody
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_cancelled_alert_is_quoted_whole_without_a_question(units: Units, window: Window) -> None:
     text = "Stop the lorry. Driver is armed --do not approach alone"
     alert = units.write("tosheva", "alert", "send", "--to=oct", text)
@@ -88,8 +84,7 @@ def test_cancelled_alert_is_quoted_whole_without_a_question(units: Units, window
     assert "--sealed" not in screen
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_acknowledged_alert_stays_in_the_summary_for_the_next_shift(units: Units, window: Window) -> None:
     alert = units.write("karimov", "alert", "send", "--to=imt-4", "Stop the grey Cobalt")
     window.send(f"/r/{alert}/step/ack")
@@ -98,8 +93,7 @@ def test_acknowledged_alert_stays_in_the_summary_for_the_next_shift(units: Units
     assert f"open-{cancellation[:7]}" in window.get("/handover").partition("cancellations not acknowledged")[2]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_form_with_two_outcomes_is_refused_unless_it_names_one(units: Units, window: Window) -> None:
     question = units.write("karimov", "ask", "imt-4", "Who owns the lorry?")
     record = units.write("tosheva", "add", "vehicle", "plate=01A777BC", "colour=white")
@@ -116,8 +110,7 @@ def test_form_with_two_outcomes_is_refused_unless_it_names_one(units: Units, win
     assert {question[:7], record[:7]} <= set(waiting_ids(window.get("/")))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_alert_that_changed_after_it_was_shown_is_not_acknowledged(units: Units, window: Window) -> None:
     alert = units.write("karimov", "alert", "send", "--to=imt-4", "Stop it")
     amendment = units.write("karimov", "fix", alert, "instruction=Let it pass")
@@ -129,8 +122,7 @@ def test_alert_that_changed_after_it_was_shown_is_not_acknowledged(units: Units,
     assert alert[:7] not in waiting_ids(window.get("/"))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_overlap_waits_on_now_and_is_on_the_screen_of_the_operation(units: Units, window: Window) -> None:
     plan = ("op", "add", "--kind=search", "--from=now", "--to=+8h", "--at=38.4,67.9", "--radius=900")
     ours, theirs = units.write("tosheva", *plan), units.write("karimov", *plan, "--unit=imt-4")
@@ -141,8 +133,7 @@ def test_overlap_waits_on_now_and_is_on_the_screen_of_the_operation(units: Units
     assert f"{theirs[:7]} of imt-4 (according to oct)" in with_ids(window.get(f"/r/{ours}"))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_proposal_conflict_and_procedure_wait_until_they_are_settled(units: Units, window: Window) -> None:
     record = units.write("tosheva", "add", "vehicle", "plate=01A777BC", "colour=white")
     proposal = units.write("karimov", "fix", record, "colour=silver")
@@ -159,8 +150,7 @@ def test_proposal_conflict_and_procedure_wait_until_they_are_settled(units: Unit
     assert "colour: IN CONFLICT" in window.get("/")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_frame_has_the_text_of_an_alert_until_it_is_acknowledged(units: Units, window: Window) -> None:
     alert = units.write("karimov", "alert", "send", "--to=imt-4", "Close the road")
     assert all("Close the road" in window.get(screen) for screen in ("/frame", "/", "/frame"))
@@ -170,16 +160,14 @@ def test_frame_has_the_text_of_an_alert_until_it_is_acknowledged(units: Units, w
     assert "Close the bridge" in window.get("/frame")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_record_of_an_exhibit_offers_only_the_possible_side_of_a_handover(units: Units, window: Window) -> None:
     exhibit = units.write("tosheva", "add", "evidence", "exhibit_no=E-19", "object=bag")
     units.write("tosheva", "evidence", "give", exhibit, "--to=oct", "--seal=A1", "--mass=5")
     assert "step/take" not in window.get(f"/r/{exhibit}")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_exhibit_that_is_given_lighter_than_it_was_registered_is_flagged(units: Units, window: Window) -> None:
     seizure = units.write("karimov", "add", "seizure", "seized_at=now", "region=UZ-SU", "items=opiy 70 g kukun")
     fields = ("exhibit_no=E-30", "object=bag", "net_mass_g=70", f"record={seizure}")
@@ -192,8 +180,7 @@ def test_exhibit_that_is_given_lighter_than_it_was_registered_is_flagged(units: 
 # Tests that seal a record come last, because each later screen takes longer for decrypting it.
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_sealed_reply_leaves_only_a_pointer_in_plain(units: Units, window: Window) -> None:
     question = units.write("karimov", "ask", "imt-4", "Who owns the lorry?")
     assert f"/r/{question}/step/reply-sealed" in window.get(f"/r/{question}")
@@ -205,8 +192,7 @@ def test_sealed_reply_leaves_only_a_pointer_in_plain(units: Units, window: Windo
     assert question[:7] not in waiting_ids(window.get("/"))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_handover_offers_units_and_officers_and_shares_a_sealed_exhibit(units: Units, window: Window) -> None:
     exhibit = units.write("tosheva", "add", "evidence", "exhibit_no=E-19", "object=bag", "--to=Z. Tosheva", "--yes")
     offered = re.findall(r'<option value="([^"]*)"', window.get(f"/r/{exhibit}").partition('id="receivers"')[2])

@@ -53,8 +53,7 @@ def slow_cases(window: Window, monkeypatch: pytest.MonkeyPatch) -> Iterator[Futu
             may_go_on.set()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_other_windows_are_answered_during_a_slow_request(window: Window, monkeypatch: pytest.MonkeyPatch) -> None:
     with slow_cases(window, monkeypatch) as screen:
         assert "The Denov route" in window.get(window.send("/find", {"words": "Denov"}))
@@ -63,8 +62,7 @@ def test_other_windows_are_answered_during_a_slow_request(window: Window, monkey
     assert "The Denov route" in screen.result()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_what_was_read_before_the_page_was_locked_is_not_shown(window: Window, monkeypatch: pytest.MonkeyPatch) -> None:
     with slow_cases(window, monkeypatch) as screen:
         window.send("/lock")
@@ -76,8 +74,7 @@ def test_every_form_that_only_reads_has_an_address() -> None:
     assert ADDRESSES.keys() >= READING_FORMS
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_duties_that_are_not_drawn_are_counted_on_every_screen(units: Units, window: Window) -> None:
     alert = encode_record("alert", {"kind": "alert", "to": ["imt-4"], "instruction": "Stop it."})
     question = encode_record("rfi", {"to": ["imt-4"], "question": "Whose?", "urgency": "routine"})

@@ -17,7 +17,7 @@ from node.text.prompter import prompting
 from tests.support.cluster import seeded
 from tests.support.page_world import OFFICERS, Units, running_units, serving
 
-pytestmark = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
+pytestmark = [pytest.mark.live, pytest.mark.medium]
 CODE = re.compile(r".{0,40}(?:\b[a-z]+_[a-z_]+\b|←|UZ-[A-Z]{2}|(?:^| {2})→).{0,40}", re.MULTILINE)
 RECORDS = {
     "seizure": "seized_at=now|region=UZ-SU|vehicles=01B204CA|"

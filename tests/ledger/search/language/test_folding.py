@@ -57,8 +57,7 @@ def test_ascii_text_is_folded_and_split_as_any_other(text: str) -> None:
     assert words_of(text) == re.findall(r"[^\W_]+", text)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @settings(max_examples=50)  # each has dozens of texts
 @given(st.lists(st.lists(st.text(max_size=12) | st.sampled_from(["Termiz shahri", "90 123 45 67", "01A777BC"]))))
 def test_words_of_many_entries_are_those_of_each(entries: list[list[str]]) -> None:
@@ -168,8 +167,7 @@ def spellings(draw: st.DrawFn, groups: list[str]) -> str:
     return draw(st.sampled_from([text, text.lower()]))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(
     "groups",
     [

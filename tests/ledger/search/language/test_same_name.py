@@ -43,8 +43,7 @@ def test_find_and_hit_join_a_name_with_its_passport_spelling(scheme: str, count:
         assert len(missed) <= 0.02 * len(pairs), missed
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_people_who_share_a_year_and_one_name_are_seldom_joined() -> None:
     people = make_people(1000, 1)
     for write in (lambda one: one.name, lambda one: one.spelt("icao_doc_9303")):
@@ -52,7 +51,7 @@ def test_people_who_share_a_year_and_one_name_are_seldom_joined() -> None:
         assert max(len(by_find), len(by_hit)) <= 0.002 * count
 
 
-@pytest.mark.parametrize("count", [25, pytest.param(300, marks=[pytest.mark.slow, pytest.mark.ci])])
+@pytest.mark.parametrize("count", [25, pytest.param(300, marks=pytest.mark.medium)])
 def test_at_most_one_in_1000_pairs_of_different_people_is_called_wanted(count: int) -> None:
     for title, pairs in list_warning_pairs(make_people(count, 7)).items():
         verdicts = count_verdicts(pairs, "icao_doc_9303")

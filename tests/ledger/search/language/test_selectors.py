@@ -92,8 +92,7 @@ def test_phone_that_somebody_means(text: str, key: str | None) -> None:
     assert phone_key(text) == key
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @given(st.text(max_size=80))
 def test_any_text_is_read_and_any_word_has_one_coarse_form(text: str) -> None:
     assert all(phone.startswith("+") and phone[1:].isdigit() for phone in phones(text))

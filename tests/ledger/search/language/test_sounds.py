@@ -22,8 +22,7 @@ def spelled() -> dict[str, list[list[str]]]:
     return kinds
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(
     ("kind", "least"), [("regions", 0.98), ("districts", 0.98), ("persons", 0.97), ("villages", 0.93)]
 )

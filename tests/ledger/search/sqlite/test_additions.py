@@ -85,7 +85,7 @@ def draw_step(random: Random, earlier: list[EntryId]) -> Step:
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "seed", [pytest.param(0, marks=pytest.mark.ci), pytest.param(1, marks=pytest.mark.ci), *range(2, 40)]
+    "seed", [pytest.param(0, marks=pytest.mark.medium), pytest.param(1, marks=pytest.mark.medium), *range(2, 40)]
 )
 def test_additions_give_the_folded_record_in_batches_of_any_size(
     seed: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch

@@ -186,8 +186,7 @@ def test_any_order_of_arrival_gives_what_folding_gives(tmp_path: Path, group: in
             assert again.find(query, 100, now_ms=NOW_MS) == projection.find(query, 100, now_ms=NOW_MS)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_node_that_held_void_steps_shows_what_one_that_never_did_shows(tmp_path: Path) -> None:
     named = 0  # counting steps that name a void one, in all seeds together
     for seed in range(60):
@@ -303,8 +302,7 @@ def look_at_everything(projection: Projection, ledger: Ledger) -> None:
         history_view(ledger, operation(ledger, found_[0]), steps)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_hostile_bodies_stop_nothing(tmp_path: Path) -> None:
     book = Book()
     records = [book.record(0, "seizure", {field: wrong}) for field in READ for wrong in WRONG]
@@ -332,8 +330,7 @@ def test_hostile_bodies_stop_nothing(tmp_path: Path) -> None:
     assert dump(follow(tmp_path / "b.db", ledger, 77)) == dump(projection)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_large_bodies_stop_nothing(tmp_path: Path) -> None:
     book = Book()
     room = BODY_BYTES_MAX - 4000
@@ -375,8 +372,7 @@ def encode_or_nothing(fields: dict[str, Value]) -> bytes:
         return b""
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @settings(max_examples=60, deadline=None, suppress_health_check=list(HealthCheck))
 @given(st.lists(any_draft, min_size=1, max_size=12))
 def test_any_body_at_all_stops_nothing(
@@ -495,8 +491,7 @@ def test_links_to_what_is_no_seizure_or_not_here_make_no_event(tmp_path: Path) -
     assert one_total(projection)[0] == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_many_joint_events_are_grouped_in_linear_time(tmp_path: Path) -> None:
     book = Book()
     records = [seizure_of(book, number % 2) for number in range(3000)]
@@ -552,8 +547,7 @@ def by_hundreds(book: Book, ledger: Ledger, projection: Projection) -> Iterator[
         yield
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_late_amendments_cost_no_more_than_early_ones(tmp_path: Path) -> None:
     book = Book()
     record = book.record(0, "seizure", {"place": "first"})
@@ -587,8 +581,7 @@ def test_late_amendments_cost_no_more_than_early_ones(tmp_path: Path) -> None:
     ]).to_bytes()  # fmt: skip
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_flood_of_large_amendments_is_bounded(tmp_path: Path) -> None:
     book = Book()
     record = book.record(0, "intel", {"text": "sound"})

@@ -128,7 +128,7 @@ def write_something(archive, records):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [pytest.param(0, marks=pytest.mark.ci), *range(1, 20)])
+@pytest.mark.parametrize("seed", [pytest.param(0, marks=pytest.mark.medium), *range(1, 20)])
 def test_any_orders_and_any_crash_give_the_rebuilt_index(seed, tmp_path):
     archive, records, ordered = Archive(tmp_path, seed), [], []
     rng, rounds = archive.rng, 12 if seed else 4
@@ -291,7 +291,7 @@ def find_words(archive, index):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [pytest.param(1, marks=pytest.mark.ci), *range(2, 16)])
+@pytest.mark.parametrize("seed", [pytest.param(1, marks=pytest.mark.medium), *range(2, 16)])
 def test_answers_do_not_wait_for_a_wipe_and_the_wiped_index_is_the_rebuilt_one(seed, tmp_path, wipes):
     archive, records, ordered = Archive(tmp_path, seed), [], []
     rng = archive.rng

@@ -81,8 +81,7 @@ def index_first_batch(path: Path, ledger: Ledger) -> Projection:
     return projection
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("statement", ["INSERT INTO type_counts", "INSERT INTO seized", "COMMIT"])
 def test_a_killed_indexer_leaves_no_part_of_its_batch(tmp_path: Path, source: Source, statement: str) -> None:
     path = tmp_path / "search.db"

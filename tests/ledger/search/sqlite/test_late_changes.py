@@ -65,8 +65,7 @@ def test_fork_that_shows_late_takes_the_disputed_part_out_again(tmp_path: Path) 
     assert dump(follow(tmp_path / "new.db", ledger))["docs"] == dump(projection)["docs"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_step_that_comes_before_its_record_waits_and_before_what_it_names_does_not(tmp_path: Path) -> None:
     book = Book()
     record = book.record(0, "case", {"title": "a"})
@@ -142,8 +141,7 @@ def test_index_forgets_the_displaced_branch_of_a_fork(tmp_path: Path) -> None:
         db.execute("INSERT INTO words (words) VALUES ('integrity-check')")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_ten_thousand_amendments_cost_the_last_as_much_as_the_first(tmp_path: Path) -> None:
     book = Book()
     record = book.record(0, "case", {"title": "0", "narrative": "x" * 300})
@@ -216,8 +214,7 @@ def test_index_of_a_store_that_was_put_back_is_built_anew(tmp_path: Path) -> Non
     assert dump(projection) == dump(follow(tmp_path / "new.db", old))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_an_indexer_whose_daemon_was_killed_ends_in_silence(tmp_path: Path) -> None:
     node = Cluster.found(tmp_path, nodes=1).nodes[0]
     command = [sys.executable, "-m", "node.daemon.indexer.main", str(node.home.path)]
@@ -232,8 +229,7 @@ def test_an_indexer_whose_daemon_was_killed_ends_in_silence(tmp_path: Path) -> N
         assert indexer.wait(120) == 0
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_an_indexer_that_is_told_to_end_leaves_that_to_its_daemon(tmp_path: Path) -> None:
     """A service manager tells every process of a service; what then ended first would be taken for killed."""
     node = Cluster.found(tmp_path, nodes=1).nodes[0]

@@ -57,8 +57,7 @@ def list_first(matches: list[PlacedMatch], order: MatchOrder) -> list[PlacedMatc
     return sorted(matches, key=lambda match: match.rank)[: order.limit]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("has_purpose", [False, True])
 def test_any_limit_gives_the_beginning_of_the_whole_list(
     indexed: tuple[BusyOffice, Projection], has_purpose: bool

@@ -173,8 +173,7 @@ def test_looking_up_records_opens_one_connection(
     assert projection.document(ledger, bytes(32)) is None
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_connections_are_closed_by_close_and_with_the_last_word_about_the_index(
     tmp_path: Path, ledger: Ledger, monkeypatch: pytest.MonkeyPatch
 ) -> None:

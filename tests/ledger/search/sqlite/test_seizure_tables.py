@@ -203,8 +203,7 @@ def check_statistics(history: History) -> None:
                 assert sorted(totals[by], key=lambda total: total.key) == add_up(counted, query, by), (words, by)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("seed", range(4))
 def test_kept_totals_equal_recomputed_ones_after_any_history(seed: int) -> None:
     history = History(seed)

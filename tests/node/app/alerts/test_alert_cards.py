@@ -62,8 +62,7 @@ def test_writer_gets_no_card_for_their_own_alert_but_a_teammate_does(town):
     assert (alert in list_cards(KARIMOV), alert in list_cards(SAIDOV)) == (False, True)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_dismissed_card_comes_back_when_its_text_changes(town):
     alert = town.json("alert send --to scc-hq --target 01A555BC Stop", "Karimov")["ids"][0]
     list_cards(SAIDOV, dismiss=True)
@@ -72,16 +71,14 @@ def test_dismissed_card_comes_back_when_its_text_changes(town):
     assert alert in list_cards(SAIDOV)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_cancellation_names_the_plate_even_to_an_officer_who_never_saw_the_alert(town):
     cancellation = cancel(town, send("01A666BC"))
     card = list_cards(SAIDOV)[cancellation]
     assert (card.targets, card.ends_search) == (["01A666BC"], True)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_officer_who_knew_an_alert_is_told_that_it_was_retracted(town):
     alert = send("01A777BC")
     list_cards(KARIMOV, dismiss=True)
@@ -91,8 +88,7 @@ def test_officer_who_knew_an_alert_is_told_that_it_was_retracted(town):
     assert list_cards(KARIMOV)[alert].cause == "retracted"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_cancellation_stands_for_the_alert_until_it_is_old_and_then_the_alert_says_that_it_ended(town, monkeypatch):
     alerts = [send(f"01A88{number}BC") for number in range(2)]
     list_cards(SAIDOV, dismiss=True)
@@ -133,8 +129,7 @@ def test_purpose_shows_the_card_of_a_marked_alert_and_does_not_make_it_a_new_one
     assert "night shift" in town.ok(f"consultations {alert}")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_retracted_cancellation_gets_no_card_of_its_own(town):
     cancellation = cancel(town, send("01B111BC"))
     assert cancellation in list_cards(SAIDOV)
@@ -171,8 +166,7 @@ def test_dismissal_holds_for_a_card_that_came_together_with_the_officers_own_ale
     assert alert not in list_cards(SAIDOV)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_page_and_phone_say_which_alert_has_ended_although_its_cancellation_is_sealed(town):
     alert = send("01B555BC")
     list_cards(SAIDOV, dismiss=True)

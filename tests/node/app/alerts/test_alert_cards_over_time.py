@@ -55,8 +55,7 @@ def list_covered(cards):
     return {id_: {covered.row["id"] for covered in card.covered} for id_, card in cards.items()}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_cards_are_ordered_by_their_latest_change_and_none_hides_another():
     first, second, third, fourth = (send(instruction=text) for text in ("Stop", "Follow", "Search", "Detain"))
     KARIMOV.step(second, "ack")
@@ -72,8 +71,7 @@ def test_cards_are_ordered_by_their_latest_change_and_none_hides_another():
     assert [*list_cards()] == [first, fourth, third, second]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_alert_that_is_in_force_again_comes_back_even_to_an_officer_who_has_acknowledged_it():
     alert = send()
     card = list_cards()[alert]
@@ -94,8 +92,7 @@ def test_alert_that_the_officer_knows_only_from_its_cancellation_is_said_to_be_b
     assert list_cards()[alert].is_back
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_returned_alert_that_the_unit_still_owes_goes_with_the_officers_acknowledgement():
     alert = send()
     list_cards()
@@ -115,8 +112,7 @@ def test_retraction_of_a_marked_alert_brings_its_card_back_without_saying_that_i
     assert not list_cards()[alert].is_back
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_alert_that_expires_goes_quietly(monkeypatch):
     alert = send(valid_until="+1d")
     assert [*list_cards()] == [alert]
@@ -132,8 +128,7 @@ def test_card_goes_when_its_alert_is_no_longer_addressed_to_the_unit():
     assert list_cards() == {}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_dismissed_cancellation_that_is_made_an_alert_gets_a_card():
     cancellation = send(kind="cancel")
     dismiss_all()
@@ -141,8 +136,7 @@ def test_dismissed_cancellation_that_is_made_an_alert_gets_a_card():
     assert [*list_cards()] == [cancellation]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_end_of_an_alert_stays_on_its_card_although_a_colleague_acknowledges_it_afterwards():
     alert = send()
     list_cards()
@@ -152,8 +146,7 @@ def test_end_of_an_alert_stays_on_its_card_although_a_colleague_acknowledges_it_
     assert list_causes(list_cards()) == {alert: "cancelled"}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_ended_alert_that_the_unit_still_owes_comes_back_when_its_text_changes():
     cancel(alert := send(), to=["sss-hq"])
     dismiss_all()
@@ -162,8 +155,7 @@ def test_ended_alert_that_the_unit_still_owes_comes_back_when_its_text_changes()
     assert list_causes(list_cards()) == {alert: "cancelled"}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_one_cancellation_stands_for_all_its_alerts_and_is_dismissed_with_them():
     alerts = [send(targets=["01A111BC", "01A222BC"]), send(targets=["01A222BC", "01A333BC"])]
     dismiss_all()
@@ -183,8 +175,7 @@ def test_search_goes_on_while_one_alert_that_a_cancellation_names_is_of_another_
     assert choose_word(list_cards()[cancellation]) == "DOES NOT END"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_officer_who_acknowledges_a_cancellation_is_not_told_of_its_alert_afterwards():
     alert = send()
     list_cards()
@@ -228,8 +219,7 @@ def test_correction_of_an_alert_that_a_sealed_entry_has_ended_does_not_take_its_
     assert (list_causes(cards), cards[alert].version) == ({alert: "cancelled", cancellation: ""}, version)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_card_has_the_targets_of_all_sides_of_a_conflict_and_of_the_cancelled_alerts():
     disputed, other = KARIMOV.load(send(KARIMOV)), send(KARIMOV, targets=["01A333BC"])
     KARIMOV.fix(disputed, targets=["01A111BC"])
@@ -238,8 +228,7 @@ def test_card_has_the_targets_of_all_sides_of_a_conflict_and_of_the_cancelled_al
     assert sorted(list_cards()[cancellation].targets) == ["01A111BC", "01A222BC", "01A333BC"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_writer_gets_a_card_once_a_teammate_has_changed_their_alert():
     alert = send(SAIDOV, to=["scc-hq"])
     assert list_cards() == {}

@@ -39,8 +39,7 @@ def wanted(town, at="mia-hq"):
     return sorted({target["value"] for target in town.json("wanted --why check", at=at)["targets"]})
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_update_keeps_what_it_does_not_name_and_shows_the_difference(town):
     case = town.json("add case title=Shamol", "Karimov")["ids"][0]
     fields = f"kind=alert status=test to[]=scc-hq to[]=imt-4 instruction=Stop targets[]={PLATE} valid_until=+2d"
@@ -60,8 +59,7 @@ def test_update_keeps_what_it_does_not_name_and_shows_the_difference(town):
     assert "no longer in force" in town.refused(f"alert send --update {later} Again", "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_updates_written_apart_are_a_conflict_until_one_replaces_both(town):
     alert = send(town)
     town.carry("mia-hq", "imt-4")
@@ -77,8 +75,7 @@ def test_updates_written_apart_are_a_conflict_until_one_replaces_both(town):
     assert (wanted(town), town.json("conflicts")) == ([PLATE, OTHER_PLATE], [])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_cancellation_beats_what_was_written_apart_and_is_undone_only_on_request(town):
     extended, updated = send(town, "--until +1d"), send(town)
     town.carry("mia-hq", "imt-4")
@@ -94,8 +91,7 @@ def test_cancellation_beats_what_was_written_apart_and_is_undone_only_on_request
     assert "is not cancelled" in town.ok(f"alert cancel {extended} --undo", "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_sealed_reason_ends_a_plain_alert_for_all_and_its_end_cannot_be_erased(town):
     alert = send(town, to="imt-4")
     follow(town, "cancel", alert, "Ours --sealed")
@@ -109,8 +105,7 @@ def test_sealed_reason_ends_a_plain_alert_for_all_and_its_end_cannot_be_erased(t
     assert "CANCELLED" in town.page(alert, at="scc-hq")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("seal", ["", "--to mia-hq"])
 def test_chain_of_an_earlier_release_gets_its_end_before_it_would_break(town, seal):
     cancellation = follow_as_released(town, "cancel", send(town), seal)
@@ -123,8 +118,7 @@ def test_chain_of_an_earlier_release_gets_its_end_before_it_would_break(town, se
     assert wanted(town) == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("seal", ["", "--sealed"])
 def test_coordinator_ends_an_alert_that_nobody_answers_for(town, seal):
     alert = send(town, seal, by="Umarov", to="mia-hq")
@@ -141,8 +135,7 @@ def test_coordinator_ends_an_alert_that_nobody_answers_for(town, seal):
     assert "DOES NOT END" not in town.page(cancellation)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_handover_has_every_alert_in_force_with_both_sides_of_a_conflict(town):
     alert = send(town, to="scc-hq,imt-4")
     town.carry("mia-hq", "imt-4")
@@ -156,8 +149,7 @@ def test_handover_has_every_alert_in_force_with_both_sides_of_a_conflict(town):
     assert [row["id"] for row in town.json("handover", at="imt-4")["alerts_in_force"]] == [alert]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_checks_use_all_later_alerts_and_a_cut_list_of_them_says_so(town, monkeypatch):
     monkeypatch.setattr(list_limits, "LATER_ALERTS", 1)
     disputed, updated = send(town), send(town)
@@ -171,8 +163,7 @@ def test_checks_use_all_later_alerts_and_a_cut_list_of_them_says_so(town, monkey
     assert (len(row["followed_by"]), units_owing(row)) == (2, [])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_updates_keep_their_conflict_and_their_end_when_the_first_alert_is_erased(town):
     disputed, cancelled = send(town), send(town)
     town.carry("mia-hq", "imt-4")
@@ -187,8 +178,7 @@ def test_updates_keep_their_conflict_and_their_end_when_the_first_alert_is_erase
     assert wanted(town) == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("seal", ["", "--sealed"])
 def test_a_late_update_stays_cancelled_when_the_middle_and_then_the_first_alert_are_erased(town, seal):
     first = send(town, seal, to="scc-hq,imt-4")

@@ -103,8 +103,7 @@ def _open_store(left_behind):
 # -- the text and the addressees ----------------------------------------------------------------------
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_program_that_gives_no_text_is_refused(standing):
     for options in ({"to": ["scc-hq"]}, {"replaces": standing}):
         with pytest.raises(UsageError, match="the alert has no text"):
@@ -197,8 +196,7 @@ def test_update_by_another_agency_is_a_comment_that_wants_nobody_and_ends_nothin
     assert list_causes(alert) == [""]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_update_keeps_an_end_that_is_to_come_but_not_one_that_has_passed():
     expired = add_alert(valid_until=PAST)
     with pytest.raises(UsageError, match="the alert has expired, and an update keeps its end"):
@@ -236,8 +234,7 @@ def test_cancellation_goes_to_the_units_of_the_whole_chain_and_is_repeated_only_
     assert (forwarded.alert.to, forwarded.said) == (["mia-hq", "imt-4"], ["earlier text: Stop"])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_chain_that_an_earlier_release_cancelled_gets_its_end_when_it_is_cancelled_again():
     first = add_alert()
     update = add_update(first)
@@ -257,8 +254,7 @@ def test_cancellation_leaves_out_a_dissolved_unit_unless_no_other_is_left(left_b
     assert (sealed.to, sealed.readers is not None) == (["sss-hq"], True)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_coordinator_ends_an_alert_that_nobody_answers_for_and_can_undo_that(left_behind):
     alert = left_behind["to end"]
     assert send("Left", cancels=alert).said == ["earlier text: Stop"]

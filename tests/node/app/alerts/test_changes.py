@@ -24,8 +24,7 @@ def row_of(town: Town, command: str, record: str, by: str = "") -> dict:
     return next(row for row in town.json(command, by)["rows"] if row["id"] == record)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("sealed", ["", "--sealed --yes"])
 def test_amended_alert_waits_until_it_is_acknowledged_again(town: Town, sealed: str) -> None:
     alert = write(town, f"alert send --to scc-hq --target 01D100DD {sealed} Stop")
@@ -40,8 +39,7 @@ def test_amended_alert_waits_until_it_is_acknowledged_again(town: Town, sealed: 
     assert waits not in town.ok("handover", "Tosheva")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_marked_alert_can_be_acknowledged_again_without_a_purpose(town: Town) -> None:
     alert = write(town, "add alert kind=alert status=actual to=scc-hq instruction=Stop handling.tlp=AMBER")
     town.ok(f"alert ack {alert}", "Tosheva")
@@ -52,8 +50,7 @@ def test_marked_alert_can_be_acknowledged_again_without_a_purpose(town: Town) ->
 
 
 @pytest.mark.parametrize("sealed", ["", "--sealed --yes"])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_amended_question_is_due_until_it_is_answered_again(town: Town, sealed: str) -> None:
     question = write(town, "rfi new --to scc-hq 'Crossings of 01D100DD?'")
     town.ok(f"rfi reply {question} 'No crossings'", "Tosheva")
@@ -66,8 +63,7 @@ def test_amended_question_is_due_until_it_is_answered_again(town: Town, sealed: 
     assert row_of(town, "rfi list", question)["units"][0]["state"] == "replied"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_amended_procedure_must_be_acknowledged_again(town: Town) -> None:
     procedure = write(town, "sop publish --title Seals --version-of 1 --to scc-hq narrative=One")
     town.ok(f"sop ack {procedure}", "Tosheva")
@@ -78,8 +74,7 @@ def test_amended_procedure_must_be_acknowledged_again(town: Town) -> None:
 
 
 @pytest.mark.parametrize("receiver", ["scc-hq", "scc", "Тошева"])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_only_the_addressee_takes_an_exhibit(town: Town, receiver: str) -> None:
     exhibit = write(town, "add evidence exhibit_no=E-1 object=opium")
     give = write(town, f"evidence give {exhibit} --to {receiver} --seal A --mass 5")
@@ -114,8 +109,7 @@ def test_both_units_are_told_of_an_overlap_whoever_is_named_as_lead(town: Town, 
     assert "overlaps" not in town.run("news", "Karimov")[1] + town.page(ours, "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_list_says_who_has_named_another_unit(town: Town) -> None:
     asset = write(town, "asset add serial=RX-1 kind=scanner")
     assert "according to" not in town.ok("asset list")
@@ -128,8 +122,7 @@ def test_list_says_who_has_named_another_unit(town: Town) -> None:
     assert town.ok("roster list").count("(according to sss-hq)") == 2
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_only_its_own_agency_hands_on_what_is_red(town: Town) -> None:
     record = town.report("driver handling.tlp=RED --to Tosheva")
     for readers in ("Aliyev", "Umarov"):
@@ -137,8 +130,7 @@ def test_only_its_own_agency_hands_on_what_is_red(town: Town) -> None:
     town.ok(f"tell {record} --to Umarov --yes", "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_amber_strict_stays_in_the_agency_of_its_reader(town: Town) -> None:
     record = town.report("driver handling.tlp=AMBER+STRICT --to Tosheva")
     town.ok("readers ours --add Aliyev --yes", "Tosheva")
@@ -149,8 +141,7 @@ def test_amber_strict_stays_in_the_agency_of_its_reader(town: Town) -> None:
     assert "Aliyev" in town.ok(f"show {record} --why 'case 7'", "Tosheva")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_red_update_is_not_handed_on_with_its_alert(town: Town) -> None:
     alert = write(town, "alert send --sealed --yes --to scc-hq Stop")
     update = write(town, f"alert send --update {alert} --yes 'The driver is our source'")

@@ -53,8 +53,7 @@ def count_texts_read(town, monkeypatch, lines):
 
 
 @pytest.mark.parametrize("mark", ["", "handling.tlp=AMBER"])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_look_up_and_first_screen_read_no_more_texts_after_more_updates(town, monkeypatch, mark):
     lines = ["", f"find {PLATE} --limit 4 {WHY}", f"wanted {WHY}", "conflicts"]
     chain = update(town, [send(town, mark)], 6, WHY)
@@ -63,8 +62,7 @@ def test_look_up_and_first_screen_read_no_more_texts_after_more_updates(town, mo
     assert count_texts_read(town, monkeypatch, lines) == counts
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_old_updates_do_not_push_other_records_out_of_a_list(town):
     vehicle = town.json(f"add vehicle plate={PLATE}", "Karimov")["ids"][0]
     chain = update(town, [send(town)], 7)
@@ -90,8 +88,7 @@ def test_story_keeps_each_update_that_says_more_than_its_successor_and_every_sig
     assert [event.row["record"] for event in events if event.row["type"] == "sighting"] == [chain[3]]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_short_list_of_later_alerts_names_every_unit_that_was_told_and_says_what_it_lacks(town):
     chain = update(town, [send(town)], 1, "--to imt-4")
     update(town, chain, 1, "--to scc-hq")

@@ -48,8 +48,7 @@ def test_only_target_and_the_time_are_filled_in_and_one_of_several_is_never_gues
     assert [len(list_story(plate)) for plate in ("01B222BC", "01B333BC")] == [0, 1]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_plate_is_reported_on_each_alert_that_wants_it_even_if_it_looks_like_an_id():
     send("01A444BC"), send("white Nexia 01 A 444 BC", "01B555BC")
     assert len(report("01a444bc", place="Boysun", seen_at="2026-03-14 22:40")) == 2
@@ -69,8 +68,7 @@ def test_doubtful_sightings_and_urgent_comments_are_questioned():
         report(alert, seen_at=FUTURE)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(
     ("name", "readers", "fields"), [("Olimov Bek", ["Karimov"], {}), ("Sobirov Ali", None, {"handling": MARKED})]
 )

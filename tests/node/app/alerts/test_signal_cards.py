@@ -25,7 +25,7 @@ from tests.support.writing_officers import KARIMOV, MARKED, SAIDOV, TOSHEVA, UMA
 __all__ = ["town"]
 
 pytestmark = pytest.mark.usefixtures("town")
-slower = [pytest.mark.slow, pytest.mark.ci]
+slower = [pytest.mark.medium]
 SEALINGS = [None, pytest.param(["mia-hq", "scc-hq", "sss-hq"], marks=slower)]
 ITEMS = [{"substance": "heroin", "amount": "1", "unit": "kg", "form": "powder"}]
 _numbers = count(100)
@@ -93,8 +93,7 @@ def test_stop_reaches_the_sender_and_the_other_addressees_and_a_mere_sighting_on
     assert list_kinds(TOSHEVA, alert) == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_card_rings_once_in_ten_minutes_for_each_agency_and_further_sightings_update_it(monkeypatch):
     alert = send()
     TOSHEVA.step(alert, "sighting", outcome="seen", place="Boysun")
@@ -127,8 +126,7 @@ def test_damaged_memory_and_odd_names_are_ignored(text):
     assert read_signal_memory(session) == {}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_only_an_urgent_comment_of_the_sending_agency_gets_a_card():
     alert = send()
     SAIDOV.step(alert, "comment", text="frame 1")
@@ -302,8 +300,7 @@ def take_back(officer, step, *, undo=False):
     retract(officer.start_session(), id_=step, reason=[] if undo else ["wrong truck"], undo=undo)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_ring_that_the_pause_holds_back_comes_once_when_it_ends(monkeypatch):
     alert = send()
     rings = []
@@ -338,8 +335,7 @@ def test_whoever_had_a_card_for_a_stop_is_told_of_its_withdrawal_and_of_its_retu
     assert [card.title for card in list_cards(sender, alert)] == ["REPORT RESTORED"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_sender_who_has_cancelled_for_a_wrong_stop_learns_that_nobody_is_looking(town):
     alert = send()
     stop = TOSHEVA.step(alert, "sighting", outcome="stopped")

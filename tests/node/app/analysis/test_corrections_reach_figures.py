@@ -11,7 +11,7 @@ from node.requests.readings.journal import ReadingJournal
 from tests.support.sealed_town import Town, answering, town
 
 __all__ = ["town"]
-pytestmark = [pytest.mark.slow, pytest.mark.ci]
+pytestmark = pytest.mark.medium
 
 
 def seize(town: Town, items: str, by: str = "Karimov", more: str = "", when: str = "2026-03-10 10:00") -> str:

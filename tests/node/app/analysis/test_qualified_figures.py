@@ -7,7 +7,7 @@ import pytest
 from tests.support.sealed_town import Town, answering, town
 
 __all__ = ["town"]
-pytestmark = [pytest.mark.slow, pytest.mark.ci]
+pytestmark = pytest.mark.medium
 
 
 def seize(town: Town, items: str, more: str = "", when: str = "10.03.2026 около 10:00") -> str:

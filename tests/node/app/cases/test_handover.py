@@ -30,7 +30,7 @@ PROTECTIONS = {
     "sealed": "--to scc-hq",
     "for officers": "handling.tlp=RED --to Tosheva",
 }
-IN_CI = {"for officers": [pytest.mark.ci]}  # in which the most can go wrong
+IN_CI = {"for officers": [pytest.mark.medium]}  # in which the most can go wrong
 each_protection = pytest.mark.parametrize(
     "protection", [pytest.param(words, id=name, marks=IN_CI.get(name, ())) for name, words in PROTECTIONS.items()]
 )
@@ -137,7 +137,7 @@ def test_second_case_survives_the_erasure_of_the_first(town: Town, protection: s
         assert "must share that with them first" in town.refused(f"tell {second} --to sss-hq --yes", "Tosheva")
 
 
-@pytest.mark.ci
+@pytest.mark.medium
 def test_void_takeover_leaves_the_case_with_its_agency(town: Town) -> None:
     first = offer(town)
     take(first)
@@ -146,7 +146,7 @@ def test_void_takeover_leaves_the_case_with_its_agency(town: Town) -> None:
     assert "no longer counts. This case is open again." in read(town, "news", "Karimov")
 
 
-@pytest.mark.parametrize("protection", [pytest.param("", marks=pytest.mark.ci), PROTECTIONS["for officers"]])
+@pytest.mark.parametrize("protection", [pytest.param("", marks=pytest.mark.medium), PROTECTIONS["for officers"]])
 @pytest.mark.parametrize("last_step", ["link", "takeover"])
 def test_takeover_that_was_cut_short_is_finished_by_repeating_it(
     town: Town, monkeypatch: pytest.MonkeyPatch, protection: str, last_step: str
@@ -169,7 +169,7 @@ def test_takeover_that_was_cut_short_is_finished_by_repeating_it(
     assert "first-tip" in read(town, f"show {begun}", "Tosheva")
 
 
-@pytest.mark.ci
+@pytest.mark.medium
 def test_takeovers_made_apart_beat_a_recall_and_are_shown_as_two(town: Town) -> None:
     town.hire("Rustamov", "scc", "scc-hq")
     first = offer(town)
@@ -218,7 +218,7 @@ def test_record_that_the_receiver_takes_out_stays_out(town: Town, protection: st
     assert "later-tip" in read(town, f"show {first}", "Karimov")
 
 
-@pytest.mark.ci
+@pytest.mark.medium
 def test_giver_is_offered_to_share_and_its_limits_follow_the_case(town: Town) -> None:
     first = write(town, "add case title=Burgut handling.tlp=RED --to Saidov --yes")
     put_report(town, first, "shared-tip", "--to Saidov")
@@ -240,7 +240,7 @@ def test_giver_is_offered_to_share_and_its_limits_follow_the_case(town: Town) ->
     town.ok(f"tell {second} --to sss-hq --yes", "Tosheva")
 
 
-@pytest.mark.ci
+@pytest.mark.medium
 def test_case_lists_its_alerts_in_force_and_the_exhibits_that_stay(town: Town) -> None:
     first = offer(town)
     tip = put_report(town, first, "truck", "vehicles=75K917MA")
@@ -317,7 +317,7 @@ def test_answer_to_a_task_is_news_for_those_who_have_the_case_now(town: Town, pr
     assert [row["id"] for row in inbox.answers] == [task]
 
 
-@pytest.mark.ci
+@pytest.mark.medium
 def test_table_says_which_case_is_handed_over_and_can_be_imported_again(town: Town) -> None:
     first = offer(town)
     second = take(first)
@@ -328,7 +328,7 @@ def test_table_says_which_case_is_handed_over_and_can_be_imported_again(town: To
     assert "handover" not in town.ok("import cases.csv --dry-run", "Aliyev", "imt-4")
 
 
-@pytest.mark.ci
+@pytest.mark.medium
 def test_hiding_a_middle_case_takes_no_record_out_and_reopens_nothing(town: Town) -> None:
     first = offer(town, "--to scc-hq")
     second = take(first)

@@ -9,7 +9,7 @@ from tests.support.writing_officers import KARIMOV, MARKED, TOSHEVA
 
 PLATE, OTHER_PLATE, WHY = "70D345EA", "01A111AA", "--why 'case 7'"
 ITEMS = [{"substance": "heroin", "amount": "1", "unit": "kg", "form": "powder"}]
-slower = [pytest.mark.slow, pytest.mark.ci]
+slower = [pytest.mark.medium]
 
 
 @pytest.fixture(
@@ -114,8 +114,7 @@ def send_another(**fields):
     )
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_stop_of_a_mistyped_plate_is_no_stop_of_the_corrected_one(town):
     alert = send_another()
     TOSHEVA.step(alert, "sighting", outcome="stopped", target=PLATE)
@@ -163,8 +162,7 @@ def test_alert_is_not_taken_for_an_exhibits_seizure_without_a_word(town):
     )
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_one_answer_at_a_handover_shares_no_red_record(town):
     case = KARIMOV.add("case", title="Anor")
     person = town.json("add person names=Lochin handling.tlp=RED --to Karimov --yes", "Karimov")["ids"][0]
@@ -173,8 +171,7 @@ def test_one_answer_at_a_handover_shares_no_red_record(town):
         assert "RED are left out" in town.ok(f"step {case} transfer to=scc-hq reason=inquiry", "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_story_shows_the_update_that_gives_its_unlinked_alert_another_target(town, case, alert, protection):
     own = send_another(**protection)
     town.ok(f"alert send --update {alert} 'Other truck' --target {OTHER_PLATE} --yes {WHY}", "Karimov")

@@ -10,8 +10,7 @@ from tests.support.sealed_town import town as town
 from tests.support.write_path import add
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_every_writing_command_is_known_as_one():
     assert list_writing_commands() == WRITING_COMMANDS
 

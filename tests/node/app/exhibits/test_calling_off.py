@@ -15,7 +15,7 @@ from tests.support.raw_writing import sign
 from tests.support.sealed_town import Town, first_screen
 
 CONDITION = "--seal A1 --mass 100"
-SLOW = [pytest.mark.slow, pytest.mark.ci]
+SLOW = [pytest.mark.medium]
 PROTECTIONS = ["", *(pytest.param(text, marks=SLOW) for text in ("--to mia,scc --yes", "handling.tlp=AMBER"))]
 
 
@@ -49,8 +49,7 @@ def read_lines(town: Town, exhibit: str) -> str:
     return " ".join(" ".join(lines[:end]).split())
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("options", PROTECTIONS)
 def test_an_offer_that_was_called_off_stays_in_the_chain_and_is_not_counted(town: Town, options: str) -> None:
     exhibit = register(town, options)
@@ -74,8 +73,7 @@ def test_an_offer_that_was_called_off_stays_in_the_chain_and_is_not_counted(town
     assert "pending" not in lines
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("options", ["", "--to mia,scc,imt-4 --yes"])
 def test_a_take_beats_a_withdrawal_and_both_units_are_told(town: Town, options: str, monkeypatch) -> None:
     exhibit = register(town, options)
@@ -95,8 +93,7 @@ def test_a_take_beats_a_withdrawal_and_both_units_are_told(town: Town, options: 
     assert [told in screen for screen in screens] == [True, True, False]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("options", PROTECTIONS)
 def test_a_correction_counts_only_for_the_handovers_that_saw_it(town: Town, options: str) -> None:
     lost, weighed_again = register(town, options), register(town, options)

@@ -11,8 +11,7 @@ def differences(town: Town, command: str) -> list[str]:  # noqa: F811
     return [line.strip() for line in town.ok(command).splitlines() if "last recorded" in line]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_each_give_is_compared_with_what_its_unit_had_recorded(town: Town) -> None:  # noqa: F811
     seizure = town.json("add seizure seized_at=now region=Buxoro 'items=heroin 500 g powder'", "Karimov")["ids"][0]
     exhibit = town.json(f"{EXHIBIT} record={seizure}", "Karimov")["ids"][0]

@@ -38,8 +38,7 @@ def report(bag, substance="heroin", figures="--left 995 --used 5", number="X-1",
     return bag.do(who, "result", f"--substance '{substance}' {figures} --report {number}")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_loss_in_a_laboratorys_own_figures_is_an_alarm_and_stays_when_withdrawn(in_laboratory):
     bag = in_laboratory
     result = report(bag, figures="--left 700 --used 5")
@@ -52,8 +51,7 @@ def test_loss_in_a_laboratorys_own_figures_is_an_alarm_and_stays_when_withdrawn(
     assert "used in analysis: 5 g" in bag.first_page()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_two_results_of_one_sample_use_it_up_once(in_laboratory):
     report(in_laboratory)
     report(in_laboratory, "caffeine")
@@ -69,8 +67,7 @@ def test_result_after_the_handover_or_by_an_outsider_explains_nothing(in_laborat
     assert [alarm[:22] for alarm in bag.proof_alarms() if "MASS" in alarm] == ["THE MASS IS 300 g LESS"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("what", ["weighed", "resealed"])
 def test_weighing_or_resealing_explains_no_loss(bag, what):
     assert "accounts for a loss" in bag.refuse("Karimov", "record", f"--what {what} --seal A1 --mass 700 --used 300")
@@ -79,8 +76,7 @@ def test_weighing_or_resealing_explains_no_loss(bag, what):
     assert [alarm[:22] for alarm in bag.proof_alarms()] == ["THE MASS IS 300 g LESS"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_withdrawn_sample_accounts_for_nothing(bag):
     sample = bag.do("Karimov", "record", "--what sampled --seal A1 --mass 700 --used 300")
     bag.move("Karimov", "scc-hq", "Tosheva", "--seal A1 --mass 700")
@@ -100,8 +96,7 @@ def test_remark_and_refusal_are_quoted_in_the_list_and_on_the_first_page(bag):
         assert "No difference was found" not in text
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_return_from_outside_ends_the_handover_and_is_shown_as_one(bag):
     assert "not given to anybody outside" in bag.refuse("Karimov", "record", "--what came_back --seal A1 --mass 1000")
     bag.do("Karimov", "give", "--to 'Forensic Centre' --allow addressee --seal A1 --mass 1000")
@@ -171,8 +166,7 @@ def test_last_step_that_is_left_out_of_a_proof_is_noticed_by_verify(bag):
     assert "700 g" not in bag.verified()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_proof_has_the_withdrawal_of_what_it_has(bag):
     give = bag.do("Karimov", "give", "--to scc-hq --seal A1 --mass 1000")
     recall = bag.do("Karimov", "withdraw", "--reason mistake")
@@ -182,8 +176,7 @@ def test_proof_has_the_withdrawal_of_what_it_has(bag):
     assert answer["added"] == sorted([recall, withdrawal])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_proof_says_in_one_note_what_it_cannot_show_and_what_it_is(bag):
     bag.move("Karimov", "imt-4", "Yusupov")
     bag.town.ok("certify Karimov --unit imt-4", "mia")
@@ -204,16 +197,14 @@ def test_exhibit_that_a_transferred_officer_gives_twice_is_still_an_alarm(bag):
     assert "GIVEN TWICE" in bag.proof_alarms()[0]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_proof_of_a_case_says_that_it_was_handed_over(bag):
     case = bag.write("Karimov", "add case title=Burgut")
     bag.write("Karimov", f"step {case} transfer to=scc-hq reason=investigation")
     assert "handed the case over to scc-hq" in bag.first_page(record=case)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(
     "words", ["не обнаружено", "наркотические средства не выявлены", "giyohvand modda aniqlanmadi", "yo‘q", "none"]
 )
@@ -236,8 +227,7 @@ def test_laboratory_can_say_that_it_found_no_drug(in_laboratory, words):
         "н/о",
     ],
 )
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_denial_of_one_drug_is_not_signed_as_a_finding(in_laboratory, words):
     options = f"--substance '{words}' --left 995 --used 5 --report 1"
     assert "no drug" in in_laboratory.refuse("Tosheva", "result", options)
@@ -263,8 +253,7 @@ def test_contradiction_is_shown_wherever_the_seizure_counts(in_laboratory):
 
 
 @pytest.mark.parametrize("protection", ["handling.tlp=AMBER", "--to scc-hq --yes"])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_proof_of_a_seizure_is_silent_about_an_exhibit_that_is_more_protected(town, protection):
     seizure = town.json(SEIZURE, "Karimov")["ids"][0]
     report(Bag(town, more=f"record={seizure} {protection}"), "tramadol", who="Karimov")
@@ -294,8 +283,7 @@ def test_return_hides_no_reason_that_an_officer_gave_for_withdrawing(bag):
     assert "seal torn" in bag.first_page()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(
     ("who", "expected"), [("Tosheva", "THE MASS IS 295 g LESS"), ("Umarov", "cannot tell whether")]
 )
@@ -309,8 +297,7 @@ def test_transfer_hides_no_loss_in_a_chain_whose_steps_name_no_receipts(bag, who
     assert "agree" not in bag.first_page()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_contradiction_by_a_unit_that_never_held_the_exhibit_says_so(in_laboratory):
     bag = in_laboratory
     report(bag, "no drug", who="Umarov")
@@ -319,16 +306,14 @@ def test_contradiction_by_a_unit_that_never_held_the_exhibit_says_so(in_laborato
 
 
 @pytest.mark.parametrize(("number", "left"), [("б/н", 995), ("1", 994)])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_later_test_under_the_same_number_hides_no_contradiction(in_laboratory, number, left):
     report(in_laboratory, "tramadol", number=number)
     report(in_laboratory, "heroin", f"--left {left} --used {995 - left}", number)
     assert "has found tramadol" in in_laboratory.listed()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_denial_that_an_earlier_release_signed_as_a_drug_is_read_as_no_drug(in_laboratory):
     with (
         patch("node.app.forms.normalize.read_finding", return_value="named"),
@@ -339,8 +324,7 @@ def test_denial_that_an_earlier_release_signed_as_a_drug_is_read_as_no_drug(in_l
     assert "substance=" not in in_laboratory.listed()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_purity_may_have_its_sign_and_needs_a_drug(in_laboratory):
     report(in_laboratory, figures="--left 995 --used 5 --purity 45,5%")
     assert in_laboratory.row()["results"][0]["purity_pct"] == "45.5"
@@ -361,8 +345,7 @@ def test_proof_of_a_plain_report_quotes_no_marked_report_of_the_same_seizure(tow
     assert "fentanyl" not in Path("proof.html").read_text()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_retracting_an_exhibit_hides_no_result(in_laboratory):
     bag = in_laboratory
     case = bag.write("Karimov", "add case title=Burgut status=open")
@@ -379,8 +362,7 @@ def test_proof_can_be_made_from_a_bundle(bag):
     assert "from a bundle or a copy" in Path("proof.html").read_text()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_what_happened_may_be_named_in_any_language(bag):
     bag.do("Karimov", "record", "--what 'sudga topshirildi' --seal A1 --mass 1000")
     assert bag.row()["gone"]["what"] == "given_to_court"
@@ -401,8 +383,7 @@ def take_apart(town, condition="--seal A1 --mass 1000"):
 
 
 @pytest.mark.parametrize(("left", "alarms"), [(995, []), (700, ["THE MASS IS 295 g LESS"])])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_statement_after_a_colleagues_second_take_is_in_the_sequence(town, left, alarms):
     bag, write_apart = take_apart(town)
     write_apart("result", f"--substance heroin --left {left} --used 5 --report 1")
@@ -419,8 +400,7 @@ def test_second_take_is_compared_with_the_handover(town):
     assert "300 g" in bag.list_alarms()[0]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_exhibit_that_is_sampled_here_and_destroyed_whole_there_is_an_alarm(town):
     bag = Bag(town)
     town.carry("mia-hq", "scc-hq")
@@ -430,8 +410,7 @@ def test_exhibit_that_is_sampled_here_and_destroyed_whole_there_is_an_alarm(town
     assert bag.proof_alarms()[0].startswith("THE MASS IS 5 g MORE")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_result_before_the_receipt_is_never_called_no_difference(bag):
     bag.do("Karimov", "give", "--to scc-hq --seal A1 --mass 1000")
     report(bag, figures="--left 700 --used 5")
@@ -441,8 +420,7 @@ def test_result_before_the_receipt_is_never_called_no_difference(bag):
     assert "No difference" not in bag.first_page()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_late_result_that_leaves_another_mass_than_the_handover_is_an_alarm(in_laboratory):
     bag = in_laboratory
     bag.move("Tosheva", "mia-hq", "Karimov")
@@ -451,8 +429,7 @@ def test_late_result_that_leaves_another_mass_than_the_handover_is_an_alarm(in_l
         assert any("THAT IT LEAVES DIFFERS" in alarm for alarm in alarms)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_untying_an_exhibit_warns_of_its_results(in_laboratory):
     report(in_laboratory, "no drug")
     said = in_laboratory.town.ok(f"fix {in_laboratory.id} --unset record", "Karimov")
@@ -480,8 +457,7 @@ def test_loss_outside_is_an_alarm_although_the_registration_has_no_mass(town):
     assert "signed for its return" in page
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_result_uses_nothing_up_of_an_exhibit_that_is_gone(bag):
     bag.do("Karimov", "record", "--what destroyed --seal A1 --mass 1000")
     report(bag, figures="--left 700 --used 300", who="Karimov")
@@ -491,8 +467,7 @@ def test_result_uses_nothing_up_of_an_exhibit_that_is_gone(bag):
 
 
 @pytest.mark.parametrize(("seized", "found"), [("марихуана", "ТГК"), ("спайс", "MDMB-4en-PINACA")])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_active_substance_does_not_contradict_its_plant_or_family(town, seized, found):
     seizure = town.json(SEIZURE.replace("heroin 1 kg powder", f"{seized} 1 kg"), "Karimov")["ids"][0]
     report(Bag(town, more=f"record={seizure}"), found, who="Karimov")
@@ -512,8 +487,7 @@ def test_seizures_proof_does_not_become_clean_when_a_result_is_erased(town, in_l
     assert "may have been a laboratory's result" in sentence
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_first_page_names_the_new_seal_of_a_laboratory_without_an_alarm(in_laboratory):
     report(in_laboratory, figures="--left 1000 --used 0 --seal Z9")
     page = in_laboratory.first_page()
@@ -522,8 +496,7 @@ def test_first_page_names_the_new_seal_of_a_laboratory_without_an_alarm(in_labor
     assert in_laboratory.proof_alarms() == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_another_drug_after_the_handover_is_not_taken_for_a_mixture(town, in_laboratory):
     report(in_laboratory)
     in_laboratory.move("Tosheva", "mia-hq", "Karimov", "--seal A1 --mass 995")
@@ -533,8 +506,7 @@ def test_another_drug_after_the_handover_is_not_taken_for_a_mixture(town, in_lab
     assert "something else: 1" in " ".join(town.ok("stats").split())
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_seizures_proof_says_which_results_it_cannot_mention(town, in_laboratory):
     town.run(f"prove {in_laboratory.seizure} --partial -o seizure.html")
     assert "cannot mention a result on an exhibit that was erased" in Path("seizure.html").read_text()
@@ -549,8 +521,7 @@ def test_neither_a_remark_nor_a_retraction_takes_a_loss_out_of_the_case(town, in
     assert "Read whether the remarks on E1 explain this" in town.page(case)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_retracting_a_seizure_names_the_exhibit_whose_results_it_takes_along(town, in_laboratory):
     assert f"Exhibit {in_laboratory.id[:7]} names" in town.ok(f"retract {in_laboratory.seizure} twice", "Karimov")
 

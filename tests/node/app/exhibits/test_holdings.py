@@ -24,7 +24,7 @@ def write(town: Town, line: str, by: str = "Karimov") -> str:
     return str(town.json(line, by)["ids"][0])
 
 
-@pytest.mark.parametrize("readers", ["", pytest.param("--to mia,scc --yes", marks=[pytest.mark.slow, pytest.mark.ci])])
+@pytest.mark.parametrize("readers", ["", pytest.param("--to mia,scc --yes", marks=pytest.mark.medium)])
 def test_an_asset_has_one_holder_and_condition_in_every_output(town: Town, readers: str) -> None:
     asset = write(town, f"add asset serial=SC-1 kind=scanner holder_unit=mia-hq condition=good {readers}")
 
@@ -61,16 +61,12 @@ def find_row(rows: list[dict], exhibit: str) -> dict:
     return next((row for row in rows if row["id"] == exhibit), {})
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(
     "options",
     [
         "",
-        *(
-            pytest.param(text, marks=[pytest.mark.slow, pytest.mark.ci])
-            for text in ("--to mia,scc --yes", "handling.tlp=AMBER")
-        ),
+        *(pytest.param(text, marks=pytest.mark.medium) for text in ("--to mia,scc --yes", "handling.tlp=AMBER")),
     ],
 )
 def test_a_retracted_exhibit_stays_with_the_unit_that_awaits_or_holds_it(
@@ -90,8 +86,7 @@ def test_a_retracted_exhibit_stays_with_the_unit_that_awaits_or_holds_it(
     assert "RETRACTED: gone" in town.ok("evidence list")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("readers", ["", "--to mia,scc --yes"])
 def test_an_erased_exhibit_stays_without_its_text_with_those_who_hold_or_await_it(town: Town, readers: str) -> None:
     held, given = give_to_customs(town, "E-91", readers), give_to_customs(town, "E-92", readers, is_taken=False)
@@ -122,8 +117,7 @@ def test_an_erased_exhibit_stays_without_its_text_with_those_who_hold_or_await_i
     assert town.json("audit scc-hq --charter charter --answers")["faults"] == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_only_readers_learn_who_holds_an_erased_sealed_exhibit(town: Town) -> None:
     """The order is written at a node that is no reader."""
     exhibit = write(
@@ -139,8 +133,7 @@ def test_only_readers_learn_who_holds_an_erased_sealed_exhibit(town: Town) -> No
     assert not find_row(town.json("evidence list")["rows"], exhibit)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_cancelled_order_no_longer_says_who_holds_an_exhibit(town: Town) -> None:
     exhibit = give_to_customs(town, "E-81")
     town.ok(f"erase {exhibit} --reason expired --yes", "Karimov")
@@ -151,8 +144,7 @@ def test_a_cancelled_order_no_longer_says_who_holds_an_exhibit(town: Town) -> No
     assert not find_row(town.json("evidence list")["rows"], exhibit)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_an_erased_sealed_exhibit_stays_with_its_holder_if_the_order_names_nobody(town: Town, monkeypatch) -> None:
     """An earlier release writes such an order."""
     monkeypatch.setattr("node.requests.sealed.index.make_custody_tags", lambda *_: [])
@@ -177,8 +169,7 @@ def test_a_joint_teams_node_does_not_list_an_erased_exhibit_that_is_sealed_for_o
     assert not find_row(town.json("evidence list", at="imt-4")["rows"], exhibit)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("readers", ["", "--to mia,scc --yes"])
 def test_a_take_that_an_order_missed_moves_the_exhibit_or_makes_its_holder_uncertain(town: Town, readers: str) -> None:
     taker = f"Taker{len(readers)}"

@@ -40,8 +40,8 @@ def read_list(town: Town, at: str = "mia-hq") -> str:
     "protection",
     [
         pytest.param({}, id="plain"),
-        pytest.param({"handling": MARKED}, id="marked", marks=[pytest.mark.slow, pytest.mark.ci]),
-        pytest.param({"readers": ["mia-hq"]}, id="sealed", marks=[pytest.mark.slow, pytest.mark.ci]),
+        pytest.param({"handling": MARKED}, id="marked", marks=pytest.mark.medium),
+        pytest.param({"readers": ["mia-hq"]}, id="sealed", marks=pytest.mark.medium),
     ],
 )
 def test_list_tells_the_order_of_two_colleagues_steps_and_keeps_the_flag(town, protection):
@@ -93,8 +93,7 @@ def test_writer_is_warned_of_what_the_list_will_show(town):
     assert "sss-hq HAS NEVER HELD THIS EXHIBIT" in " ".join(town.page(case).split())
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_another_drug_is_offered_as_a_proposal_or_a_correction_until_it_is_corrected(town):
     ids = bring_to_laboratory(["opium 2 kg", "heroin 1 kg powder"])
     command = f"hamkor fix {ids.seizure[:7]} 'items[1].substance=opium'"
@@ -114,8 +113,7 @@ def test_another_drug_is_offered_as_a_proposal_or_a_correction_until_it_is_corre
     assert "hamkor fix" not in read_list(town)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_withdrawn_void_and_erased_results_offer_no_correction(town):
     exhibit = bring_to_laboratory().exhibit
     withdrawn = KARIMOV.step(exhibit, "result", **RESULT | {"substance": "opium"})

@@ -90,8 +90,7 @@ def test_an_amount_or_a_drug_in_doubt_cannot_be_confirmed(line: str) -> None:
 
 
 @pytest.mark.parametrize("half", HALVES)
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_the_wording_of_press_releases_is_read_and_never_wrongly(half: str) -> None:
     results = [*read_half(half)]
     assert [result for result in results if result.verdict == "wrong"] == []

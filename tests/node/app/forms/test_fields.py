@@ -75,8 +75,7 @@ def test_what_cannot_be_understood_is_misuse(words: list[str]) -> None:
 
 
 @given(st.lists(st.text(alphabet="ab.[]0:={\"}' ", max_size=12), max_size=4))
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_any_words_give_fields_or_misuse(words: list[str]) -> None:
     try:
         fields = read(words, empty=True)
@@ -94,8 +93,7 @@ JSON = st.recursive(
 
 @settings(max_examples=50)
 @given(st.dictionaries(st.text(ascii_lowercase + "_", min_size=1, max_size=5), JSON, max_size=4))
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_fields_given_as_json_come_back(fields: dict[str, Value]) -> None:
     assert parse_fields([f"{name}:={json.dumps(value)}" for name, value in fields.items()]) == fields
 
@@ -181,8 +179,7 @@ def test_type_that_is_no_lower_case_word_is_misuse(capsys: pytest.CaptureFixture
     assert capsys.readouterr().err.startswith("hamkor: there is no type 'Seizure'; the types are: alert, ")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_options_may_stand_among_the_fields() -> None:
     from node.cli.toplevel.parser import parse
 

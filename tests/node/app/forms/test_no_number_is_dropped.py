@@ -128,8 +128,7 @@ def test_total_or_second_mass_of_a_drug_is_never_one_more_lot(seed):
         assert read_items(separator.join(lots)) is None, lots
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_joined_times_give_their_value_or_a_question():
     for day, clock, pattern in (
         (d, c, p) for d in DAYS for c in CLOCKS for p in ("{0} {1}", "{1}, {0}", "{0} {1} у КПП")
@@ -482,8 +481,7 @@ def test_kilograms_and_grams_are_never_rivals(weights):
     assert {guess.columns for guess in proposal.guesses} <= {weights[:1]}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_packages_return_from_our_unodc_table_as_packages(town):
     town.ok("add seizure seized_at=2026-03-14 region=UZ-SU items='Лирика 4 упаковки'", "Karimov")
     town.ok("export unodc.csv --format unodc")

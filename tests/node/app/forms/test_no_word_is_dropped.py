@@ -91,8 +91,7 @@ def figures_query(text: str) -> str:
     return without_question_words(with_period(with_name_filters(with_period(text, NOW), lambda _name: None), NOW))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_every_listed_drug_is_the_same_by_every_way_in(tmp_path: Path) -> None:
     drugs = {name: code for code, entry in LISTS["substances"].items() for name in spellings(entry) if code != "other"}
     rows = imported(tmp_path, "Дата;Область;Вид;Вес, г", *(f"14.03.2025;Навои;{name};5" for name in drugs))
@@ -108,8 +107,7 @@ def test_every_listed_drug_is_the_same_by_every_way_in(tmp_path: Path) -> None:
         assert dict(zip(drugs, codes, strict=True)) == drugs, way
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_every_listed_unit_is_the_same_by_every_way_in(tmp_path: Path) -> None:
     units = {name: code for code, names in LISTS["units"].items() for name in names}
     start = "14.03.2025;Навои;трамадол;таблетки"
@@ -126,8 +124,7 @@ def test_every_listed_unit_is_the_same_by_every_way_in(tmp_path: Path) -> None:
         assert read == {name: ("24", code) for name, code in units.items()}, way
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_every_listed_drug_and_unit_is_the_same_in_a_header(tmp_path: Path) -> None:
     units = {name: code for code, names in LISTS["units"].items() for name in names}
     assert {name: imported_item(tmp_path, f"Вид;Количество, {name}", "трамадол;24")["unit"] for name in units} == units
@@ -207,7 +204,7 @@ HARMLESS = {
     "end": {"до 2 kun", "2 kun gacha", "до конца недели", "конца недели gacha"},
     "query": {"с марта по май 2025 gacha", "до Каримов за прошлый месяц", "около Каримов за прошлый месяц"},
 }
-SLOW = (pytest.mark.slow, pytest.mark.ci)
+SLOW = [pytest.mark.medium]
 
 
 @pytest.mark.parametrize("kind", [pytest.param(kind, marks=SLOW if kind == "query" else ()) for kind in READERS])
@@ -215,8 +212,7 @@ def test_an_inserted_word_never_gives_the_old_value_in_silence(kind: str) -> Non
     assert set(silently_unchanged(*READERS[kind])) == HARMLESS.get(kind, set())
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_word_inserted_into_a_table_never_gives_the_old_value_in_silence(tmp_path: Path) -> None:
     def read_header(text: str) -> object:
         return imported_item(tmp_path, f"Вид;{text}", "трамадол;12")

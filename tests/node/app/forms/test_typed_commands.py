@@ -11,8 +11,7 @@ from tests.support.typed_seizure import NOW, nobody
 SEIZURE = "add seizure seized_at='2026-03-14 22:40' region=UZ-SU --yes"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_unset_removes_an_item_with_its_words(town):
     record = town.json(f"{SEIZURE} items='героин? 2 кг; опий около 500 г'", "Karimov")["ids"][0]
     assert "no such item" in town.refused(f"fix {record} --unset items[2]", "Karimov")
@@ -33,8 +32,7 @@ def test_unodc_table_keeps_its_qualifiers(town, region):
     assert [row["key"] for row in town.json("stats --by region")["rows"]] == [region]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_usual_headers_of_a_list_of_people(town):
     Path("t.csv").write_text("ФИО;birthday;Автомашина\nНоров Умид;09.11.1982 г.р.;01 A 123 BC\n")
     town.ok("import t.csv --yes", "Karimov")
@@ -43,8 +41,7 @@ def test_usual_headers_of_a_list_of_people(town):
 
 
 @pytest.mark.parametrize(("other", "expected"), [("13-45", "T10:11"), ("12-14", "with a colon")])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_column_of_times_shows_whether_it_has_ranges(town, other, expected):
     rows = "".join(f"14.03.2026;{time};Навои;опий;5\n" for time in ("10-11", other))
     Path("t.csv").write_text(f"Дата;Время;Область;Вид;Вес, г\n{rows}")
@@ -54,16 +51,14 @@ def test_column_of_times_shows_whether_it_has_ranges(town, other, expected):
 
 @pytest.mark.parametrize("command", ["find", "stats"])
 @pytest.mark.parametrize("words", ["героин больше 1 кг", "героин кроме Навои"])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_misread_search_is_not_answered_with_nothing(town, command, words):
     town.ok(f"{SEIZURE} items='героин 2 кг'", "Karimov")
     assert "substance:heroin" in town.refused(f"{command} {words}")
 
 
 @pytest.mark.parametrize("words", ["--unset items[0] items[2].amount=8", "items-=опий items[1].amount=8"])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_item_is_not_removed_and_another_corrected_at_once(town, words):
     record = town.json(f"{SEIZURE} items='опий 5 г порошок; гашиш 2 г; героин? 7 г'", "Karimov")["ids"][0]
     assert "two commands" in town.refused(f"fix {record} {words}", "Karimov")
@@ -71,15 +66,13 @@ def test_item_is_not_removed_and_another_corrected_at_once(town, words):
     assert {row["key"] for row in town.json("stats")["rows"]} == {"hashish", "heroin"}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_item_is_not_mistaken_for_one_that_differs_only_in_a_qualifier(town):
     record = town.json(f"{SEIZURE} items='героин 5 г; героин? 5 г'", "Karimov")["ids"][0]
     assert "whole list" in town.refused(f"fix {record} --unset items[0]", "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_header_gives_the_unit_of_a_field_in_grams(town):
     Path("e.csv").write_text("n;o;Масса, кг\nB1;пакет;1,25\n")
     Path("m.toml").write_text('[fields]\nexhibit_no="n"\nobject="o"\nnet_mass_g="Масса, кг"\n')
@@ -87,8 +80,7 @@ def test_header_gives_the_unit_of_a_field_in_grams(town):
     assert town.json("evidence list --all")["rows"][0]["net_mass_g"] == "1250"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_deadline_in_a_cell_lasts_to_the_end_of_its_day(town):
     Path("c.csv").write_text("title;deadline\nBurgut;15.02.2031\n")
     town.ok("import c.csv --type case --yes", "Karimov")
@@ -104,8 +96,7 @@ def test_ordinary_deadline_is_read(text, end):
     assert parse_end(text, NOW, nobody)[:16] == end
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_words_beside_a_drug_are_understood_or_get_a_filter(town):
     seizure = town.json("add seizure seized_at=now region=UZ-BU items='опий 5 г без упаковки'", "Karimov")["ids"][0]
     assert seizure[:7] in town.ok("find сколько опия изъято в Бухаре")
@@ -116,8 +107,7 @@ def test_words_beside_a_drug_are_understood_or_get_a_filter(town):
         assert "nothing on record" not in said
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_script_imports_a_gross_mass_but_not_that_of_the_packaging(town):
     table = "Дата;Область;Вид;{}\n14.03.2026;Навои;опий;5\n"
     Path("t.csv").write_text(table.format("Вес упаковки (г)"))
@@ -127,8 +117,7 @@ def test_script_imports_a_gross_mass_but_not_that_of_the_packaging(town):
     assert "gross" in town.ok("find type:seizure")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_column_with_times_in_several_styles_may_have_a_range(town):
     rows = "".join(f"14.03.2026;{time};Навои;опий;5\n" for time in ("14-16", "14-45", "9.05"))
     Path("t.csv").write_text(f"Дата;Время;Область;Вид;Вес, г\n{rows}")
@@ -153,8 +142,7 @@ def test_import_says_what_stands_in_the_wrong_cell(town, columns, cells, expecte
     assert expected in " ".join(" ".join(town.run("import t.csv --dry-run", "Karimov")[1:]).split())
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_hour_stays_approximate_when_only_the_day_is_corrected(town):
     line = "add seizure region=UZ-SU items='опий 5 г' seized_at='05.10.2025 около 22:00'"
     record = town.json(line, "Karimov")["ids"][0]
@@ -162,16 +150,14 @@ def test_hour_stays_approximate_when_only_the_day_is_corrected(town):
     assert "22:15 (approximate)" not in town.ok(f"fix {record} seized_at=22:15", "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_correction_stops_at_a_place_outside_the_region(town):
     record = town.json("add seizure seized_at=now region=UZ-BU items='опий 5 г'", "Karimov")["ids"][0]
     assert "does not seem to lie" not in town.ok(f"fix {record} place=Гиждуван", "Karimov")
     assert "does not seem to lie" in town.refused(f"fix {record} place='Таджикистан, Пенджикент'", "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(
     ("columns", "qualifier"),
     [("Вид;Примерный вес, г", "approximate"), ("Вещество (предположительно);Вес, г", "suspected")],
@@ -188,8 +174,7 @@ def test_search_reads_an_abbreviated_region(town):
         assert record[:7] in town.ok(f"find {words}")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(("columns", "cells"), [
     ("Лирика 300 мг", "56"), ("Лирика (300 мг)", "56"), ("Лирика 300мг", "56"), ("Опий, г;Лирика 300 мг", "5;56"),
     ("Вид;Кол-во упаковок;Вес нетто, г", "героин;4;146"), ("Героин, г;Героин, пакетов", "41;3"),

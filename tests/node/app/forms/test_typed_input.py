@@ -163,8 +163,7 @@ def test_nine_months_are_last_years_until_september_begins():
     assert [*map(str, parse_period("за 9 месяцев", august_ms))] == ["2025-01-01", "2025-09-30"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_no_jumble_of_the_words_of_periods_gives_one_that_ends_before_it_begins():
     text = "с по - dan 1 31 0001-01 9999-12 2025 31.12.9999 29 февраля last 99 years q1 вчера завтра ² ١٢"
     words = [*text.split(), "0", "h2", "кв", "полугодие", "мес", "начала"]
@@ -221,8 +220,7 @@ def test_an_amount_is_shown_so_that_it_reads_one_way(code, amount, unit, text):
 
 
 @given(st.sampled_from(i18n.LANGUAGES), st.decimals(0, 1200, places=3), st.sampled_from(["kg", "g", "mg", "l", "ml"]))
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_an_amount_that_is_shown_is_read_back_without_a_question(code, amount, unit):
     i18n.use(code)
     item = item_of(f"geroin {amount_text(str(amount), unit)} kukun", nobody)
@@ -242,8 +240,7 @@ PIECES = (
 
 
 @given(st.lists(st.sampled_from(PIECES) | st.text(max_size=2), max_size=10).map("".join))
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_any_text_is_read_or_refused(text):
     for moment in typed_moments(text, NOW):
         assert datetime.fromisoformat(moment)

@@ -134,8 +134,7 @@ def list_readings(type_name: str, field: FieldMeaning) -> Iterator[tuple[str, st
             yield way.__name__, text, value, [meaning] if field.is_list and meaning != REFUSED else meaning
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_every_field_is_read_alike_by_every_way_in() -> None:
     with prompting(Unattended()):
         readings = [(name, field.path, *reading) for name, field in FIELDS for reading in list_readings(name, field)]

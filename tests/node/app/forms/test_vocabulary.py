@@ -64,8 +64,7 @@ def test_drug_that_is_unclear_is_refused(name: str, message: str) -> None:
 
 @settings(max_examples=50, derandomize=True, deadline=None)
 @given(st.text(max_size=80))
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_own_code_fits_the_schema_and_keeps_long_names_apart(name: str) -> None:
     first, second = own_code(name + " ab 1"), own_code(name + " ab 2")
     assert first is not None
@@ -147,8 +146,7 @@ def test_impossible_day_of_a_seizure_is_refused(when: str) -> None:
         seizure(when)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_json_beyond_the_limits_is_refused_by_name(tmp_path) -> None:
     with pytest.raises(FormatError, match="more than 32 levels"):
         parse_json('{"a":' * 40 + "1" + "}" * 40)

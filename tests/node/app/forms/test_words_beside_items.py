@@ -12,7 +12,7 @@ from tests.support.sealed_town import answering
 from tests.support.sealed_town import town as town
 from tests.support.typed_seizure import NOW
 
-pytestmark = [pytest.mark.slow, pytest.mark.ci]
+pytestmark = pytest.mark.medium
 
 
 def write_table(columns, cells):

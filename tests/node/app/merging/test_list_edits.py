@@ -26,8 +26,7 @@ def suspects_and_amounts(town: Correctors, record: str, by: str = "") -> tuple[l
     return sorted(fields["suspects"]), [item["amount"] for item in fields["items"]]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_additions_and_corrections_of_different_items_all_apply(town: Correctors) -> None:
     record = town.fix_apart("suspects+=Boboev items[0].amount=2.5", "suspects+=Choriev items[1].amount=300")
     assert suspects_and_amounts(town, record) == (["Aliev", "Boboev", "Choriev"], ["2.5", "300", "1"])
@@ -37,8 +36,7 @@ def test_additions_and_corrections_of_different_items_all_apply(town: Correctors
     assert suspects_and_amounts(town, record) == (["Boboev", "Choriev"], ["2.5", "300", "4"])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_words_stay_with_their_items(town: Correctors) -> None:
     record = town.fix_apart("'items+=kokain 5 g kukun'", "items[0].amount=3")
     town.ok(f"fix {record} items[1].amount=300", *HERE)
@@ -65,16 +63,14 @@ def test_one_element_is_in_conflict_and_is_settled_alone(town: Correctors) -> No
     assert town.amounts(record) == ["3", "300", "7"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_typing_the_disputed_amount_settles_it(town: Correctors) -> None:
     record = town.fix_apart("items[0].amount=2.5", "items[0].amount=3 items[1].amount=300")
     town.ok(f"fix {record} items[0].amount=2.7", *HERE)
     assert town.amounts(record) == ["2.7", "300", "1"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_all_conflicts_of_a_field_are_settled_together(town: Correctors) -> None:
     record = town.fix_apart("items[0].amount=2.5 items[2].amount=7", "items[0].amount=3 items-=gashish")
     heroin, hashish = town.take(record, "items[0]", "2.5 kg"), town.take(record, "items[2]", "removed")
@@ -83,8 +79,7 @@ def test_all_conflicts_of_a_field_are_settled_together(town: Correctors) -> None
     assert town.amounts(record) == ["2.5", "250"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_choice_for_the_whole_field_keeps_what_has_merged(town: Correctors) -> None:
     record = town.fix_apart("items[0].amount=2.5 items[2].amount=7", "items[0].amount=3 items[1].amount=300")
     offered = town.json(f"conflicts {record}")[0]["conflicts"]["items"][1]["value"]
@@ -93,8 +88,7 @@ def test_choice_for_the_whole_field_keeps_what_has_merged(town: Correctors) -> N
     assert town.amounts(record)[1:] == ["300", "7"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_whole_list_that_is_chosen_does_not_get_the_words_of_the_other(town: Correctors) -> None:
     for number in (1, 2):
         record = town.sign_seizure("geroin 2 kg kukun; opiy 250 g kukun")
@@ -104,8 +98,7 @@ def test_whole_list_that_is_chosen_does_not_get_the_words_of_the_other(town: Cor
         assert "items_as_written" not in town.fields(record)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_adding_to_a_text_in_conflict_is_refused(town: Correctors) -> None:
     record = town.fix_apart("narrative=one", "narrative=two")
     assert SETTLE_FIRST in town.refused(f"fix {record} narrative+=three", *HERE)
@@ -123,8 +116,7 @@ def test_accepted_proposal_changes_only_what_it_proposed(town: Correctors) -> No
     assert town.amounts(record) == ["300", "2"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_open_proposal_shows_only_its_own_change(town: Correctors) -> None:
     record = town.sign_seizure()
     town.ok(f"fix {record} suspects+=Boboev items-=geroin place=Olot", *OTHER_AGENCY)
@@ -135,8 +127,7 @@ def test_open_proposal_shows_only_its_own_change(town: Correctors) -> None:
     town.ok(f"accept {record}", *HERE)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_accepting_does_not_settle_another_conflict(town: Correctors) -> None:
     record = town.sign_seizure()
     town.ok(f"fix {record} items[1].amount=300", *OTHER_AGENCY)
@@ -147,8 +138,7 @@ def test_accepting_does_not_settle_another_conflict(town: Correctors) -> None:
     assert town.amounts(record) == ["3", "300", "1"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_proposal_that_cannot_be_combined_is_refused(town: Correctors) -> None:
     record = town.sign_seizure("geroin 2 kg kukun; opiy 250 g kukun")
     town.ok(f"fix {record} items-=geroin", *OTHER_AGENCY)
@@ -156,8 +146,7 @@ def test_proposal_that_cannot_be_combined_is_refused(town: Correctors) -> None:
     assert "cannot be combined" in town.refused(f"accept {record}", *HERE)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_correction_that_is_sent_later_keeps_what_arrived_meanwhile(
     town: Correctors, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -176,8 +165,7 @@ def test_correction_that_is_sent_later_keeps_what_arrived_meanwhile(
     assert sorted(town.fields(record)["suspects"]) == ["Aliev", "Boboev", "Choriev"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_list_that_a_merge_made_too_long_may_be_edited_but_not_grow(town: Correctors) -> None:
     record = town.sign_seizure(suspects=[f"Name {number}" for number in range(199)])
     town.fix_apart("suspects+=Boboev", "suspects+=Choriev", record)
@@ -187,8 +175,7 @@ def test_list_that_a_merge_made_too_long_may_be_edited_but_not_grow(town: Correc
     assert len(town.fields(record)["suspects"]) == 201
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_marked_record_hides_its_conflicts_without_a_purpose(town: Correctors) -> None:
     record = town.fix_apart("suspects[0]=Boboev", "suspects[0]=Choriev handling.tlp=AMBER")
     for command in ("show", "conflicts"):
@@ -196,8 +183,7 @@ def test_marked_record_hides_its_conflicts_without_a_purpose(town: Correctors) -
         assert "Boboev" in town.ok(f"{command} {record} --why 'case 17/2026'")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_sealed_record_merges(town: Correctors) -> None:
     record = town.new_seizure(f"{ITEMS} suspects=Aliev --to mia-hq --to scc-hq")
     town.ok(f"fix {record} suspects+=Davronov", *OTHER_AGENCY)

@@ -48,8 +48,7 @@ def list_ending(town, by="Karimov"):
 
 
 @pytest.mark.parametrize("decision", ["review keep {} --reason wanted", "alert cancel {} found --yes"])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_alert_is_listed_before_and_after_it_lapses_until_somebody_decides(town, later, decision):
     alert = town.json(f"alert send --update {send_alert(town)} Armed --yes", "Karimov")["ids"][0]
     for days, expected in ((400, []), (440, [alert]), (460, [alert]), (900, [alert])):
@@ -70,8 +69,7 @@ def test_lapsed_alert_is_labelled_and_waits_for_nobody(town, later, monkeypatch)
 
 
 @pytest.mark.parametrize("days", [170, 200])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_watch_is_listed_until_it_is_renewed_and_again_after_its_next_term(town, later, days):
     record = watch_record(town)
     later(140)
@@ -97,8 +95,7 @@ def test_other_decisions_take_an_ended_watch_off_the_list(town, later, decision)
     assert list_ending(town) == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_list_does_not_show_the_words_of_a_marked_record(town, later):
     record = watch_record(town, "handling.tlp=AMBER")
     later(200)
@@ -117,8 +114,7 @@ def test_officer_whose_key_is_locked_is_told_of_a_watch_that_only_it_opens(town,
     assert "a watch of yours ends soon" in town.ok("", at="imt-4")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_desk_is_told_of_a_watch_whose_unit_has_no_officer_left(town, later):
     town.ok("desk --phone '+998 71 120 75 00' --yes", "mia")
     town.run(f"hit {PLATE} --keep --why 'case 7' --wait 0", "Yusupov")
@@ -139,8 +135,7 @@ def test_marked_alert_that_may_have_expired_says_so_and_a_purpose_settles_it(tow
 
 
 @pytest.mark.parametrize("days", [440, 460])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_alert_that_nobody_answers_for_is_listed_for_its_readers_until_a_coordinator_ends_it(town, later, days):
     alert = town.json(f"alert send --to mia-hq --target {PLATE} --sealed --yes Stop", "Tosheva")["ids"][0]
     later(days)
@@ -159,8 +154,7 @@ def test_case_shows_its_lapsed_alert(town, later):
     assert "LAPSED alert" in town.run(f"show {case}")[1]  # with status 9, since the clock seems wrong
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_shorter_review_term_first_says_how_many_alerts_lapse(town, later):
     send_alert(town)
     later(280)
@@ -170,8 +164,7 @@ def test_shorter_review_term_first_says_how_many_alerts_lapse(town, later):
     )
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_shorter_review_term_counts_an_alert_with_a_stated_day(town, later):
     town.ok(f"fix {send_alert(town)} handling.review_at={day_of(wall_ms() + 5 * DAY_MS)}", "Karimov")
     later(21)
@@ -206,8 +199,7 @@ def test_revocation_says_which_update_is_cut_off_its_chain(town):
     assert f"update {latest[:7]} would stay in force by itself" in told
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_review_term_runs_from_the_writing_and_not_from_the_event(town, later):
     town.ok("add seizure seized_at='01.02.2020 10:00' region=UZ-SU 'items=opiy 5 g kukun' --yes", "Karimov")
     town.ok("add seizure seized_at='09.02.2020 10:00' region=UZ-SU 'items=opiy 9 g kukun' --to mia-hq --yes", "Karimov")
@@ -220,8 +212,7 @@ def test_review_term_runs_from_the_writing_and_not_from_the_event(town, later):
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_page_renews_a_watch_and_an_alert(town, later):
     record, alert, key = watch_record(town), send_alert(town), Path("Karimov.key").resolve()
     later(460)
@@ -250,8 +241,7 @@ def list_wanted(town, at="mia-hq"):
         ("retract {} mistake", "retract {} --undo"),
     ],
 )
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_revocation_names_each_target_that_it_takes_off_the_wanted_list(town, before, voided):
     alert = town.json("alert send --to mia-hq --target 40A001AA Stop", "Tosheva")["ids"][0]
     if before:
@@ -275,8 +265,7 @@ def test_revocation_names_a_marked_alert_without_its_targets(town, voided):
 
 
 @pytest.mark.parametrize("voided", ["fix {} handling.review_at=2099-01-01", "review terms alert --months 60"])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_revocation_warns_if_it_voids_what_kept_an_old_alert_in_force(town, later, voided):
     town.ok(voided.format(town.json(f"alert send --to mia-hq --target {PLATE} Stop", "Tosheva")["ids"][0]), "Aliyev")
     later(470)
@@ -303,8 +292,7 @@ def test_keeping_a_replaced_alert_names_the_update_that_stays_lapsed(town, later
 
 
 @pytest.mark.parametrize("readers", ["", "--sealed"])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_updates_are_kept_as_long_as_their_alert_was(town, later, readers):
     alert = town.json(f"alert send --to mia-hq --target {PLATE} {readers} --yes Stop", "Karimov")["ids"][0]
     town.ok(f"review keep {alert} --until 2099-01 --reason long", "Karimov")
@@ -314,8 +302,7 @@ def test_updates_are_kept_as_long_as_their_alert_was(town, later, readers):
     assert list_wanted(town) == [PLATE]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(
     ("end", "undo"),
     [
@@ -352,8 +339,7 @@ def test_later_end_does_not_promise_that_a_lapsed_alert_is_in_force(town, later)
 
 
 @pytest.mark.parametrize("readers", ["mia-hq", "Karimov"])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_record_that_is_corrected_after_its_watch_has_ended_is_renewed_as_it_is_now(town, later, readers):
     record = watch_record(town, readers=readers)
     later(182)
@@ -372,8 +358,7 @@ def test_renewal_names_silent_and_open_watches_apart(town, later):
     assert re.search("silently watch: 50A001AA(?!,)", told)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_cancelling_by_the_first_id_names_the_targets_that_were_last_in_force(town):
     first = town.json("alert send --to scc-hq --target 75M482OA Stop --yes", "Karimov")["ids"][0]
     update = town.json(f"alert send --update {first} --target 30K246MM --yes", "Karimov")["ids"][0]
@@ -413,8 +398,7 @@ def test_update_that_was_cancelled_knowingly_is_not_listed(town):
     assert not town.json("news", "Karimov").get("endings")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.live
 def test_page_confirms_the_end_of_an_update_that_was_cancelled_unseen(town):
     update, key = update_beside_a_cancellation(town), Path("Karimov.key").resolve()
@@ -506,8 +490,7 @@ def test_crossed_correction_is_shown_at_the_roadside_and_no_script_settles_it_by
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_page_takes_a_crossed_correction_into_a_new_update(town):
     alert, key = act_on_one_alert(town, "fix {} targets+=25A171MA", UPDATE), Path("Karimov.key").resolve()
     with serving_home(open_home(Path("mia-hq").resolve()), key, Path.cwd()) as served:

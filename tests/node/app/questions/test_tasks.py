@@ -25,8 +25,7 @@ def list_requests(town: Town, at: str = "mia-hq") -> dict[str, dict]:
     return {row["id"]: row for row in town.json(f"rfi list {WHY}", at=at)["rows"]}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_task_comes_first_for_its_officer_and_the_rest_of_the_unit_may_do_it(town, monkeypatch):
     give(question="Sooner", due_at=SOON)
     task = give(question="Set up a post", officer="Саидов", due_at="2096-01-01 10:00")
@@ -43,8 +42,7 @@ def test_task_comes_first_for_its_officer_and_the_rest_of_the_unit_may_do_it(tow
     assert "to mia-hq  done" in town.ok("rfi list")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_both_sides_see_that_a_task_is_overdue_until_a_later_time_is_named(town, monkeypatch):
     task = give(due_at=PAST)
     assert "OVERDUE" in first_screen(town, monkeypatch, "Karimov")
@@ -65,8 +63,7 @@ def test_officer_finds_their_task_behind_more_urgent_ones_unless_that_would_tell
     assert answer["unlisted"]["owed_questions"] == 2
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_writer_is_told_whom_the_name_calls(town):
     def check(name: str) -> str:
         task = KARIMOV.draft_record("rfi", to=["scc-hq"], urgency="normal", question="Who?", officer=name)
@@ -80,8 +77,7 @@ def test_writer_is_told_whom_the_name_calls(town):
     assert "is a question" in town.refused(f"rfi done {question}", "Tosheva")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_sealed_task_is_refused_if_only_a_colleague_of_its_officer_could_read_it(town):
     line = "add rfi to=imt-4 kind=task urgency=normal question=Post officer={} --to Yusupov --yes"
     assert "scc Aliyev cannot read it" in town.refused(line.format("Aliyev"), "Karimov")
@@ -149,8 +145,7 @@ def test_reply_in_other_words_is_said_to_report_the_task_as_done(town):
 
 
 @pytest.mark.parametrize("is_sealed", [True, False])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_sealed_answer_and_the_reply_that_points_to_it_are_withdrawn_together(town, is_sealed):
     task = give()
     town.ok(f"reply {task} Lochin --sealed --yes --allow task-done", "Karimov")
@@ -162,8 +157,7 @@ def test_sealed_answer_and_the_reply_that_points_to_it_are_withdrawn_together(to
     assert ("Burgut" in town.page(task, "Karimov"), "Burgut" in town.page(task, at="imt-4")) == (True, False)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_later_time_replaces_a_sealed_answer_too(town):
     task = give()
     town.ok(f"reply {task} Lochin --sealed --yes --allow task-done", "Karimov")
@@ -171,8 +165,7 @@ def test_later_time_replaces_a_sealed_answer_too(town):
     assert (state_of(town, task), town.page(task, "Karimov").count("[REPLACED")) == ("delayed", 2)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_done_and_a_refusal_that_were_written_apart_are_both_shown(town):
     task = give()
     town.carry("mia-hq", "imt-4")

@@ -27,8 +27,7 @@ def list_warned(town, more):
     return [name for name, plate in PLATES.items() if re.search(f"{plate} is (also known|WANTED)", said)], said
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_sealed_alert_that_only_the_officer_reads_warns_as_a_plain_one_does(town):
     add_known_plates(town)
     warned, said = list_warned(town, "")
@@ -37,8 +36,7 @@ def test_a_sealed_alert_that_only_the_officer_reads_warns_as_a_plain_one_does(to
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("is_home_closed", [False, True])
 def test_a_node_that_cannot_read_a_record_hears_none_of_its_names(town, is_home_closed):
     add_known_plates(town)
@@ -54,8 +52,7 @@ def test_a_node_that_cannot_read_a_record_hears_none_of_its_names(town, is_home_
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_cards_for_marked_seizures_tell_the_node_no_target_of_an_alert_that_it_cannot_read(town):
     town.ok("alert send --to scc-hq --target 88S888SS --target 'Maxfiyev Sardor' Stop --sealed --yes", "Tosheva")
     town.ok(

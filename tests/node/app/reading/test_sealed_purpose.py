@@ -10,7 +10,7 @@ from tests.support.purposes import set_agreed_purpose
 from tests.support.sealed_town import town
 
 __all__ = ["town"]
-SLOW = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
+SLOW = [pytest.mark.live, pytest.mark.medium]
 
 
 def list_public_purposes(town):
@@ -38,7 +38,7 @@ def test_purpose_for_a_case_does_not_reach_the_other_readers_of_what_is_in_it(to
     town.ok(f"link {case} {tip} --relation includes", "Tosheva")
     with running("mia-hq") if reader == "mia-hq" else nullcontext(), unlocked("Karimov"):
         assert "Bridge" in town.ok(f"show {case} --why 'the deputy'", "Karimov")
-        until(lambda: "the deputy" in list_readings(case) and "Karimov" in list_readings(tip), 60, "both are logged")
+        until(lambda: "the deputy" in list_readings(case) and "Karimov" in list_readings(tip), "both are logged")
         assert "the deputy" not in list_readings(tip)
         assert list_readings(case).count(" show ") == 1
 

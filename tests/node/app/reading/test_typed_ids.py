@@ -27,8 +27,7 @@ def linked_ids(units: Units, record: str) -> list[str]:
     return [link["to"] for link in units.run("tosheva", "show", record)["links"]]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_plate_that_looks_like_an_id_finds_its_record(units: Units, window: Window) -> None:
     record, with_plate = units.write("tosheva", *SEIZURE), units.write("karimov", *SEIZURE, "vehicles=01A777BC")
     fields = {"words": "01a777bc", "relation": "mentions"}
@@ -37,8 +36,7 @@ def test_a_plate_that_looks_like_an_id_finds_its_record(units: Units, window: Wi
     assert linked_ids(units, record) == [with_plate]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_an_id_may_be_typed_in_capitals(units: Units, window: Window) -> None:
     record, other = units.write("tosheva", *SEIZURE), units.write("karimov", *SEIZURE)
     assert window.send("/find", {"words": other.upper()}) == f"/r/{other}"

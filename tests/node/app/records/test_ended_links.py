@@ -22,8 +22,7 @@ def list_ends(town, record):
     return [link.get("ended", "") for link in town.json(f"show {record}", "Tosheva")["links"]]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_tie_ends_while_the_other_record_is_closed_and_can_be_taken_back(town):
     stays, gone = tie()
     town.ok(f"erase {gone} --reason mistake --yes", "Karimov")
@@ -37,8 +36,7 @@ def test_tie_ends_while_the_other_record_is_closed_and_can_be_taken_back(town):
     assert list_ends(town, stays) == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("readers", [None, ["mia", "scc"]])
 def test_tie_to_an_erased_person_has_ended_for_a_program_another_agency_and_the_page(town, readers):
     stays, gone = tie(readers=readers)
@@ -54,8 +52,7 @@ def test_tie_to_an_erased_person_has_ended_for_a_program_another_agency_and_the_
     assert list_ends(town, stays) == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_record_can_leave_a_case_that_is_closed_and_a_tie_to_a_void_person_has_ended(town):
     stays, _void = tie(Officer("Saidov"))
     case = KARIMOV.add("case", title="Burgut")

@@ -17,8 +17,7 @@ def written(town, line, by="Karimov", at="mia-hq"):
     return town.json(line, by, at)["ids"][0]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(("record_seal", "comment_seal"), [("", ""), ("--to mia-hq", ""), ("", "--to mia-hq --yes")])
 def test_comment_is_withdrawn_alone_and_restored(town, record_seal, comment_seal):
     record = written(town, f"{SEIZURE} {record_seal}")
@@ -35,8 +34,7 @@ def test_comment_is_withdrawn_alone_and_restored(town, record_seal, comment_seal
     assert [hit.get("only_in") for hit in town.json("find Zulfiya")["hits"]] == [None]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_file_is_withdrawn_alone_and_can_still_be_erased(town):
     record = written(town, SEIZURE)
     Path("boysun.txt").write_text("the wrong photo")
@@ -53,8 +51,7 @@ def test_file_is_withdrawn_alone_and_can_still_be_erased(town):
     assert [path for path in open_home(Path("mia-hq")).files_path.rglob("*") if path.is_file()] == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_commands_that_change_a_record_refuse_the_id_of_a_step(town):
     record, alert = written(town, f"{SEIZURE} --to mia-hq"), written(town, "alert send --to mia-hq Stop")
     comment, correction = written(town, f"comment {record} x"), written(town, f"fix {record} place=Termiz")
@@ -73,8 +70,7 @@ def test_commands_that_change_a_record_refuse_the_id_of_a_step(town):
     town.ok(f"fix {correction} place=Boysun", "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_cutoff_in_a_colleagues_log_returns_nothing_on_a_node_that_never_held_the_void_step(town):
     record = written(town, SEIZURE)
     kept, stolen = (written(town, f"fix {record} place={place}", "Saidov") for place in ("Termiz", "Nowhere"))
@@ -87,8 +83,7 @@ def test_cutoff_in_a_colleagues_log_returns_nothing_on_a_node_that_never_held_th
         assert (shown["fields"]["place"], shown["conflicts"]) == ("Boysun", {})
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("seal", ["", "--to mia-hq"])
 def test_erase_and_revoke_show_the_value_that_returns(town, seal):
     record = written(town, f"{SEIZURE} {seal}")

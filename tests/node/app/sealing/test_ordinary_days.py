@@ -117,8 +117,7 @@ def test_headquarters_is_off(town: Town) -> None:
     assert "you get their key" not in town.ok("find sizga", "Nazarova")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_two_change_a_list_while_apart(town: Town) -> None:
     town.ok("readers shamol --add Saidov,Umarov --yes", "Karimov")
     town.carry("mia-hq", "imt-4")
@@ -134,8 +133,7 @@ def test_two_change_a_list_while_apart(town: Town) -> None:
     assert "keyin" in town.page(record, "Umarov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_it_was_sealed_for_the_wrong_people(town: Town) -> None:
     record = town.report("xatosoz --to scc-hq", "Saidov")
     town.ok(f"comment {record} izohsoz", "Saidov")
@@ -171,8 +169,7 @@ def test_a_court_must_see_one(town: Town) -> None:
     assert "manzil.txt" not in town.ok(f"prove {record} -o bare --partial --steps none", "Umarov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_sealed_record_must_go(town: Town) -> None:
     record = town.report("'manba Qorayev' --to imt-4")
     town.ok(f"tell {record} --to Umarov --yes", "Karimov")

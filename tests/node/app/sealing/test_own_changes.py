@@ -62,8 +62,7 @@ def test_with_a_locked_key_the_flag_gives_no_page_at_all(town, monkeypatch):
     assert "passphrase" in err
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_own_report_comes_again_when_a_plain_entry_changes_what_counts(town):
     plain, own, mirror = write(town, SEIZURE, "Karimov"), write(town, f"{SEIZURE} {OWN}"), Mirror(town)
     mirror.update()
@@ -76,8 +75,7 @@ def test_own_report_comes_again_when_a_plain_entry_changes_what_counts(town):
     assert not mirror.rows[own].get("counted_as")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_report_that_the_node_decrypts_counts_as_the_officers_own_while_they_are_joined(town):
     seizure = SEIZURE.replace("counting_agency=mia", "counting_agency=scc")
     for_node, own = write(town, f"{seizure} --to scc-hq", "Karimov"), write(town, f"{seizure} {OWN}")
@@ -94,8 +92,7 @@ def test_report_that_the_node_decrypts_counts_as_the_officers_own_while_they_are
     assert not mirror.rows[for_node].get("counted_as")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_marked_record_needs_a_purpose_and_its_reading_is_logged(town):
     record, mirror = write(town, f"add case title=Termiz handling.tlp=AMBER {OWN}"), Mirror(town)
     mirror.update()
@@ -105,8 +102,7 @@ def test_marked_record_needs_a_purpose_and_its_reading_is_logged(town):
     assert "case 7" in town.ok(f"consultations {record}", "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.live
 def test_following_gives_new_own_records_and_goes_on_after_an_erasure(town, monkeypatch):
     monkeypatch.setattr("node.cli.terminal.session.close_to_others", lambda: "")  # it would hold for all other tests

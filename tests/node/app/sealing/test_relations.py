@@ -16,7 +16,7 @@ from tests.histories.shifts import running, unlocked
 from tests.support.sealed_town import Town, town
 
 __all__ = ["town"]
-pytestmark = [pytest.mark.slow, pytest.mark.ci]
+pytestmark = pytest.mark.medium
 SEIZURE = "add seizure seized_at=2026-03-14T10:00 region=UZ-SU vehicles=01A777BC counting_agency=scc"
 FOR_NODE, FOR_KARIMOV = "--to mia-hq,scc-hq", "--to Karimov"
 

@@ -52,11 +52,10 @@ def act(office: Office, said: Act, agency: str = "mia") -> None:
     at = Place(root.public, place["seq"], place["prev"])  # type: ignore[index,arg-type,call-overload]
     run = sign_run(place["network_id"], root, at, [("act", encode_act(said))], 10**12)  # type: ignore[index,arg-type,call-overload]
     office.nodes[0].ask("submit", **{name: value for name, value in run_request(run).items() if name != "op"})
-    until(office.cluster.converged, 20, "both hold it")
+    until(office.cluster.converged, "both hold it")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_readers_find_and_show_it_at_any_node(office: Office, sealed: str) -> None:
     for at in (0, 1):
         assert sealed[:7] in office.ok(at, "find", WORD.lower(), by=2)
@@ -79,8 +78,7 @@ def test_others_see_that_it_is_there_and_no_content(office: Office, sealed: str)
     assert WORD not in office.ok(1, "log", "--json")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_reader_node_reads_it_alone_wherever_it_was_written(office: Office) -> None:
     """Written at the node of scc for mia's people: found at mia's node by anybody there, and nowhere at scc's."""
     word, seen = "Qorasuvlik", list[Value]()
@@ -97,12 +95,12 @@ def test_a_reader_node_reads_it_alone_wherever_it_was_written(office: Office) ->
         written.append(office.write(1, *INTEL, f"narrative={word} manba aytdi", "--to", "unit-0", "--yes", by=2))
         return bool(seen)
 
-    until(is_seen, 60, "whoever watches at the reader's node sees it")
+    until(is_seen, "whoever watches at the reader's node sees it")
     assert isinstance(seen[0], dict)
     assert seen[0]["id"] in written
     found = written[-1]
-    until(office.cluster.converged, 20, "both hold it")
-    until(lambda: all(has_indexed(node) for node in office.nodes), 60, "the indexes follow")
+    until(office.cluster.converged, "both hold it")
+    until(lambda: all(has_indexed(node) for node in office.nodes), "the indexes follow")
     assert found[:7] in office.ok(0, "find", word.lower())
     for words in (("show", found), ("history", found, "--json"), ("log", "--json")):
         assert word in office.ok(0, *words)
@@ -138,8 +136,7 @@ def test_reading_names_the_entries_that_only_the_officers_key_decrypted(office: 
         assert [entry_id.hex()[: len(record)] for entry_id in node.own_entries] == [record]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("op", ["watch", "log"])
 def test_who_follows_a_node_that_cannot_read_sees_what_their_own_key_opens(office: Office, op: str) -> None:
     word, seen = f"Kuzatuv{op}lik", set[str]()
@@ -161,12 +158,11 @@ def test_who_follows_a_node_that_cannot_read_sees_what_their_own_key_opens(offic
         comments.add(office.write(0, "comment", old, f"{word} izoh", by=0))
         return not watching.is_alive()
 
-    until(is_seen, 60, "whoever watches sees both")
+    until(is_seen, "whoever watches sees both")
     assert seen <= records | comments
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("op", ["watch", "log"])
 def test_follower_who_is_shown_an_older_marked_record_signs_the_reading(office: Office, op: str) -> None:
     word = f"Eskibelgi{op}"
@@ -186,18 +182,17 @@ def test_follower_who_is_shown_an_older_marked_record_signs_the_reading(office: 
 
     watching = Thread(target=follow, daemon=True)
     watching.start()
-    until(is_shown, 60, "the follower is shown the record")
-    until(lambda: "Kuzatuv uchun" in purposes(), 20, "the reading is logged")
+    until(is_shown, "the follower is shown the record")
+    until(lambda: "Kuzatuv uchun" in purposes(), "the reading is logged")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_fields_with_several_values_are_told_to_whose_key_opens_them(office: Office) -> None:
     told = write(office, "Ziddiyatlik", "--to", "unit-0", "--yes")
     with office.apart():
         for at, by in ((0, 0), (1, 2)):
             office.ok(at, "fix", told, f"narrative=Ziddiyatlik {at}", by=by)
-    until(lambda: all(has_indexed(node) for node in office.nodes), 60, "the indexes follow")
+    until(lambda: all(has_indexed(node) for node in office.nodes), "the indexes follow")
     for at in (0, 1):
         assert told in [row["id"] for row in office.json(at, "conflicts", by=2)]
     assert office.run(1, "conflicts", "--json", by=3)[:2] == (1, "[]\n")
@@ -208,7 +203,7 @@ def test_what_follows_on_it_is_for_the_same_readers(office: Office, sealed: str)
     office.ok(0, "fix", sealed, "info_grade=1", f"narrative={WORD} tasdiqladi", by=0)
     office.ok(0, "tag", sealed, f"{WORD}-2", by=2)
     office.ok(0, "retract", sealed, f"{WORD} adashdi", by=0)
-    until(office.cluster.converged, 20, "both hold it")
+    until(office.cluster.converged, "both hold it")
     shown = office.json(1, "show", sealed, by=2)
     assert (shown["fields"]["info_grade"], shown["tags"], len(shown["steps"])) == ("1", [f"{WORD}-2"], 4)
     assert shown["retracted"] == f"{WORD} adashdi"
@@ -220,7 +215,7 @@ def test_a_file_is_for_the_same_readers(office: Office, tmp_path: Path) -> None:
     (tmp_path / "surat.txt").write_bytes(content)
     for _ in range(2):  # twice the same is one file
         office.ok(0, "attach", told, tmp_path / "surat.txt", by=2)
-    until(office.cluster.converged, 20, "both hold it")
+    until(office.cluster.converged, "both hold it")
     for at in (0, 1):  # where the node reads it, and where only the officer's own key does
         (tmp_path / str(at)).mkdir()
         assert office.ok(at, "fetch", told, "-o", tmp_path / str(at), by=2) == "surat.txt\n"
@@ -245,47 +240,44 @@ def test_what_is_marked_for_few_is_never_in_plain(office: Office, words: tuple[s
     assert sorted(one["reader"] for one in shown["sealed"]["readers"]) == sorted(readers)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_sealed_question_and_all_that_follows_is_for_both_sides(office: Office) -> None:
     asked = office.write(0, "rfi", "new", "--to", "unit-1", "--sealed", "--yes", f"{WORD} kimniki?", by=0)
-    until(office.cluster.converged, 20, "both hold it")
+    until(office.cluster.converged, "both hold it")
     shown = office.json(1, "show", asked, by=1)
     assert shown["fields"]["question"] == f"{WORD} kimniki?"
     readers = sorted(one["reader"] for one in shown["sealed"]["readers"])
     assert readers == ["mia/unit-0", "mia/unit-1", "scc/unit-1"]
-    until(lambda: asked[:7] in office.run(1, "rfi", "due")[1], 20, "it is in the list of those who are asked")
-    until(lambda: len(office.json(1, "show", asked)["steps"]) == 2, 60, "its node says that it came, and was read")
+    until(lambda: asked[:7] in office.run(1, "rfi", "due")[1], "it is in the list of those who are asked")
+    until(lambda: len(office.json(1, "show", asked)["steps"]) == 2, "its node says that it came, and was read")
     for words in (("ack", asked), ("delay", asked, "--until", "+2d", WORD), ("reply", asked, f"{WORD}niki")):
         step = office.write(1, "rfi", *words, by=1)
         assert office.json(1, "show", step, by=1)["sealed"]["readers"], "it is sealed, too"
-    until(office.cluster.converged, 20, "both hold it")
+    until(office.cluster.converged, "both hold it")
     steps = [(step["type"], step["author"]["name"]) for step in office.json(0, "show", asked, by=2)["steps"]]
     assert sorted(steps) == [
         ("ack", "officer 1"), ("delay", "officer 1"), ("read", "node-1"), ("receipt", "node-1"), ("reply", "officer 1"),
     ]  # fmt: skip
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_what_ends_a_sealed_alert_is_for_the_same_people(office: Office) -> None:
     sent = office.write(0, "alert", "send", "--to", "unit-1", "--sealed", "--yes", f"{WORD}ni to'xtating", by=0)
-    until(office.cluster.converged, 20, "both hold it")
+    until(office.cluster.converged, "both hold it")
     ended = office.write(1, "alert", "send", "--cancel", sent, f"{WORD} topildi", by=1)
-    until(office.cluster.converged, 20, "both hold it")
+    until(office.cluster.converged, "both hold it")
     first, last = (office.json(0, "show", known, by=0) for known in (sent, ended))
     assert last["sealed"]["readers"] == first["sealed"]["readers"]
     assert last["links"][0]["to"] == sent
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_an_exhibit_is_handed_over_and_linked_where_it_is_sealed(office: Office) -> None:
     exhibit = office.write(
         0, "add", "evidence", f"exhibit_no={WORD}", f"object={WORD}", "--to", "unit-1", "--yes", by=0
     )
     office.ok(0, "evidence", "give", exhibit, "--to", "unit-1", "--seal", WORD, "--mass", "10", by=0)
-    until(office.cluster.converged, 20, "both hold it")
+    until(office.cluster.converged, "both hold it")
     assert "1 g LESS" in office.run(1, "evidence", "take", exhibit, "--seal", WORD, "--mass", "9", by=1)[2]
     plain = write(office, OPEN)
     office.ok(0, "link", exhibit, plain, by=0)
@@ -298,16 +290,15 @@ def test_who_writes_in_plain_is_told_once_who_reads_it(office: Office) -> None:
     assert told == [True, False]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_what_only_an_officers_key_opens_is_counted_once_with_the_plain_report(office: Office) -> None:
     seizure = ("add", "seizure", "region=UZ-SU", "seized_at=2026-03-14 22:40", "place=Denov", "items[0].amount=2",
                "items[0].substance=heroin", "items[0].form=powder", "items[0].unit=kg")  # fmt: skip
 
     def counted() -> list[int]:
         """At a reader's node, and by the same officer's key at another's."""
-        until(office.cluster.converged, 20, "both hold it")
-        until(lambda: all(has_indexed(node) for node in office.nodes), 60, "the indexes follow")
+        until(office.cluster.converged, "both hold it")
+        until(lambda: all(has_indexed(node) for node in office.nodes), "the indexes follow")
         return [sum(row["count"] for row in office.json(at, "stats", by=0)["rows"]) for at in (0, 1)]
 
     plain = office.write(0, *seizure, by=2)
@@ -318,8 +309,7 @@ def test_what_only_an_officers_key_opens_is_counted_once_with_the_plain_report(o
     assert both[0] == both[1]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_joint_team_is_those_agencies_that_the_writers_own_has_named(office: Office) -> None:
     words = (*INTEL, f"narrative={WORD}", "--to", "imt-4", "--yes")
     assert "no unit, agency or person" in office.run(0, *words, by=0)[2]
@@ -363,8 +353,7 @@ def test_other_ways_to_write_refuse_it_and_say_why(office: Office, tmp_path: Pat
         assert (status != 0, told in err) == (True, True), (words, err)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_new_colleague_reads_without_asking_anybody_until_revoked(office: Office, sealed: str) -> None:
     newcomer = seeded("newcomer")
     act(office, Certify(newcomer.public, "officer", "Tosheva", "mia", "unit-0", ("officer",)))
@@ -373,7 +362,7 @@ def test_a_new_colleague_reads_without_asking_anybody_until_revoked(office: Offi
     create_key_file(path, newcomer, SECRET, owner, cost=CHEAP)
     office.keys.append(path)
     number = len(office.keys) - 1
-    until(lambda: WORD in office.ok(1, "show", sealed, by=number), 60, "a node of theirs gives them the key")
+    until(lambda: WORD in office.ok(1, "show", sealed, by=number), "a node of theirs gives them the key")
     act(office, Revoke(PublicKey(newcomer.public), 0, None, "left"))
     later = write(office, f"{WORD} keyin", "--to", "unit-0", "--yes", by=2)
     assert WORD in office.ok(1, "show", later, by=0)
@@ -382,8 +371,7 @@ def test_a_new_colleague_reads_without_asking_anybody_until_revoked(office: Offi
     assert WORD in office.ok(1, "show", sealed, by=number), "what could be read stays readable"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_who_reads_a_marked_one_is_told_to_its_readers_alone(office: Office) -> None:
     secret = write(office, "Marked " + WORD, "--to", "unit-0", "--yes", "handling.tlp=AMBER")
     for at, by in ((0, None), (0, 2), (1, 2)):  # unit-0's node reads it; at the other only the officer's own key does
@@ -392,7 +380,7 @@ def test_who_reads_a_marked_one_is_told_to_its_readers_alone(office: Office) -> 
         assert "Marked" in office.ok(at, "show", secret, "--why", f"Izlanish {at} {by}", by=by)
 
     office.ok(0, "comment", secret, "Marked izoh", by=0)
-    until(office.cluster.converged, 20, "both hold it")
+    until(office.cluster.converged, "both hold it")
     for words in (("log", "--json"), ("find", WORD.lower(), "--json")):
         assert "Marked" not in office.run(0, *words)[1]
     with reading_at(office, 1, 2) as node:
@@ -408,7 +396,7 @@ def test_who_reads_a_marked_one_is_told_to_its_readers_alone(office: Office) -> 
         ("Izlanish 0 2", "officer 2", True),
         ("Izlanish 1 2", "officer 2", True),
     }
-    until(lambda: told(0) == expected, 60, "its readers are told")
+    until(lambda: told(0) == expected, "its readers are told")
     assert told(1) == set()
     assert office.run(0, "find", "Hechqachon", "--why", "Izlanish behuda", by=2)[0] == 1
 
@@ -416,8 +404,8 @@ def test_who_reads_a_marked_one_is_told_to_its_readers_alone(office: Office) -> 
         rows = json.loads(office.run(at, "consultations", "--json")[1])["rows"]
         return [row["why"] for row in rows if not row["records"]]
 
-    until(lambda: looked(0) == ["no purpose is recorded"], 60, "the node's own people are told who searched in vain")
-    until(office.cluster.converged, 20, "both hold it")
+    until(lambda: looked(0) == ["no purpose is recorded"], "the node's own people are told who searched in vain")
+    until(office.cluster.converged, "both hold it")
     assert looked(1) == []
     assert files_with(office.folder, "Izlanish") == []
 
@@ -440,18 +428,17 @@ def test_who_watches_for_a_purpose_signs_what_comes_once(office: Office) -> None
         written.append(office.write(0, *INTEL, f"narrative={word} manba", *more, by=0))
         return not watching.is_alive()
 
-    until(is_seen, 60, "what is marked is shown")
+    until(is_seen, "what is marked is shown")
     assert seen[0] in written
 
     def readings() -> list[tuple[str, bool]]:
         rows = json.loads(office.run(0, "consultations", seen[0], "--json")[1])["rows"]
         return [(row["officer"]["name"], row["signed"]) for row in rows]
 
-    until(lambda: readings() == [("officer 2", True)], 60, "it is written down once, and signed")
+    until(lambda: readings() == [("officer 2", True)], "it is written down once, and signed")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_plate_stands_for_the_id_of_a_record_that_may_be_read(office: Office) -> None:
     told = write(office, "60F123BC", "--to", "unit-0", "--yes")
     marked = write(office, "60F124BC", "--to", "unit-0", "--yes", "handling.tlp=AMBER")
@@ -465,8 +452,7 @@ def test_a_plate_stands_for_the_id_of_a_record_that_may_be_read(office: Office) 
     office.ok(1, "comment", "60F123BC", "Ko‘prikda", by=2)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_new_key_takes_over_what_was_for_one_person_alone(office: Office) -> None:
     """The last one that officer 3 writes."""
     alone, path = write(office, f"{WORD} faqat menga", "handling.tlp=RED", by=3), office.folder / "anew.key"
@@ -480,7 +466,7 @@ def test_a_new_key_takes_over_what_was_for_one_person_alone(office: Office) -> N
     act(office, Revoke(old, place["seq"] - 1, place["prev"], "replaced"), "scc")  # as `rekey` says to do first
     assert f"{WORD} faqat" not in office.run(0, "show", alone, "--why", "Izlanish", by=new)[1]
     assert take_over(office, path)[0] == 0
-    until(office.cluster.converged, 20, "both hold it")
+    until(office.cluster.converged, "both hold it")
     assert f"{WORD} faqat" in office.ok(0, "show", alone, "--why", "Izlanish", by=new)
 
 
@@ -505,8 +491,7 @@ def test_nothing_of_it_is_on_any_disk(office: Office, sealed: str) -> None:
     assert files_with(office.folder, WORD) == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_new_key_of_the_node_keeps_what_waits_about_sealed_records(office: Office) -> None:
     """The last one: its node does not start again."""
     office.cluster.stop()

@@ -14,8 +14,7 @@ from tests.support.sealed_town import REPORT, Town, answering, town
 __all__ = ["town"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_who_is_told_reads_one_record_with_all_on_it_and_joins_in(town: Town) -> None:
     record, other = town.report("birinchi --to scc-hq", "Tosheva"), town.report("boshqa --to scc-hq", "Tosheva")
     Path("rasm.txt").write_text("surat")

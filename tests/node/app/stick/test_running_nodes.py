@@ -39,8 +39,7 @@ def own_entries(ring: Round, at: int) -> list[str]:
         return [one.entry.kind for one in ledger.log_entries(ring.nodes[at].key.public)]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_running_node_writes_its_receipts_for_the_stick_that_is_in(ring: Round, tmp_path: Path) -> None:
     [alert] = ring.sign(0, ring.cluster.officers[0], [("record", ALERT, ())])
     vehicle = ring.nodes[1]
@@ -59,14 +58,13 @@ def test_a_running_node_writes_its_receipts_for_the_stick_that_is_in(ring: Round
     assert re.search(r'"read_ms": \d+', ring.run(0, "alert", "list", "--json")[1])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_node_that_met_a_stick_while_stopped_signs_when_it_starts(
     ring: Round, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     ring.go(0, 1)
     ring.cluster.start([ring.nodes[1]], linked=False)
-    until(lambda: "checkpoint" in own_entries(ring, 1), 30, "it attests")
+    until(lambda: "checkpoint" in own_entries(ring, 1), "it attests")
     assert not ring.nodes[1].home.met_path.exists()
     monkeypatch.setattr(incoming, "is_machine_home", lambda _: True)  # a service, whose bundles are copied under a lock
     ring.write(0)
@@ -74,8 +72,7 @@ def test_a_node_that_met_a_stick_while_stopped_signs_when_it_starts(
     assert ring.stop(1)["took"]["entries"] == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_what_a_node_has_by_link_is_known_from_its_checkpoint(tmp_path: Path) -> None:
     ring = Round(tmp_path, 2)
     ring.write(0, 50)
@@ -85,7 +82,7 @@ def test_what_a_node_has_by_link_is_known_from_its_checkpoint(tmp_path: Path) ->
         def left() -> Any:
             return ring.stop(0)["left"]["entries"]
 
-        until(lambda: "checkpoint" in own_entries(ring, 1) and left() < 50, 30, "a checkpoint", poll_s=0.5)
+        until(lambda: "checkpoint" in own_entries(ring, 1) and left() < 50, "a checkpoint", poll_s=0.5)
     finally:
         ring.cluster.stop()
 

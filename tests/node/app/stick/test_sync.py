@@ -50,8 +50,7 @@ def hold(monkeypatch: pytest.MonkeyPatch, size_bytes: int) -> None:
     monkeypatch.setattr(stop, "room_bytes", room_bytes)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_round_takes_one_command_a_stop_and_the_file_has_no_text_name_or_key(ring: Round) -> None:
     photo = ring.attach(0, 300_000)
     for at in range(3):
@@ -81,8 +80,7 @@ def test_a_round_takes_one_command_a_stop_and_the_file_has_no_text_name_or_key(r
     assert (left["entries"], left["for"], left["bytes"]) == (2, ["node-0", "node-2"], 65_536)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_an_alert_is_announced_and_its_receipt_leaves_with_the_same_stick(ring: Round) -> None:
     ring.sign(0, ring.cluster.officers[0], [("record", ALERT, ())])
     ring.stop(0)
@@ -100,7 +98,7 @@ def test_an_alert_is_announced_and_its_receipt_leaves_with_the_same_stick(ring: 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("seed", "stops"), [pytest.param(124, 10, marks=pytest.mark.ci), *((seed, 20) for seed in range(1, 22))]
+    ("seed", "stops"), [pytest.param(124, 10, marks=pytest.mark.medium), *((seed, 20) for seed in range(1, 22))]
 )
 def test_sticks_that_are_lost_late_twice_and_cut_short_lose_nothing(
     ring: Round, tmp_path: Path, seed: int, stops: int
@@ -129,8 +127,7 @@ def test_sticks_that_are_lost_late_twice_and_cut_short_lose_nothing(
     assert all(ring.has(at, photo) for at in range(3) for photo in photos)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_damaged_file_gives_what_it_can_and_stays_and_is_named(ring: Round) -> None:
     photo = ring.attach(0, 300_000)
     ring.stop(0)
@@ -144,8 +141,7 @@ def test_a_damaged_file_gives_what_it_can_and_stays_and_is_named(ring: Round) ->
     assert ring.has(1, photo)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_other_files_are_left_alone_and_a_renamed_one_is_found(ring: Round) -> None:
     ring.write(0)
     ring.stop(0)
@@ -160,8 +156,7 @@ def test_other_files_are_left_alone_and_a_renamed_one_is_found(ring: Round) -> N
     assert len(list(ring.stick.iterdir())) == 6
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_stick_that_is_pulled_keeps_the_old_file(ring: Round, monkeypatch: pytest.MonkeyPatch) -> None:
     def gone(*_: object) -> None:
         raise OSError(errno.EIO, os.strerror(errno.EIO))
@@ -181,8 +176,7 @@ def test_a_stick_that_is_pulled_keeps_the_old_file(ring: Round, monkeypatch: pyt
     assert ring.file() != old
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_locked_stick_is_taken_in(ring: Round, monkeypatch: pytest.MonkeyPatch) -> None:
     def locked(_: Path) -> None:
         raise OSError(errno.EROFS, os.strerror(errno.EROFS))
@@ -195,8 +189,7 @@ def test_a_locked_stick_is_taken_in(ring: Round, monkeypatch: pytest.MonkeyPatch
     assert (status, "entries: 1" in said, "is read-only" in said, ring.file()) == (3, True, True, old)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_small_stick_carries_entries_then_small_files_and_the_rest_later(
     ring: Round, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -217,8 +210,7 @@ def test_a_small_stick_carries_entries_then_small_files_and_the_rest_later(
     assert (status, "is full" in said, ring.file()) == (6, True, old)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_node_that_never_comes_does_not_keep_others_from_their_part(
     ring: Round, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -234,8 +226,7 @@ def test_a_node_that_never_comes_does_not_keep_others_from_their_part(
     assert ring.agree()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_large_file_goes_in_as_several_bundles(ring: Round, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(intake, "_BUNDLE_BYTES", 1)
     monkeypatch.setattr(fill, "FRAME_ENTRIES_MAX", 10)
@@ -247,8 +238,7 @@ def test_a_large_file_goes_in_as_several_bundles(ring: Round, monkeypatch: pytes
     assert not ring.nodes[1].home.intake_path.exists()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_restored_disk_gets_its_part_again_and_signs_nothing_before(ring: Round, tmp_path: Path) -> None:
     home = ring.nodes[1].home
     shutil.copytree(home.store_path, tmp_path / "backup")
@@ -267,8 +257,7 @@ def test_a_restored_disk_gets_its_part_again_and_signs_nothing_before(ring: Roun
     assert ring.agree()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_lost_store_comes_back_by_stick(ring: Round) -> None:
     ring.write(0, 3)
     ring.go(0, 1, 2, 0)
@@ -281,8 +270,7 @@ def test_a_lost_store_comes_back_by_stick(ring: Round) -> None:
     assert not (home.store_path / "awaited").exists()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_word_holds_though_the_clock_was_put_back(ring: Round, monkeypatch: pytest.MonkeyPatch) -> None:
     ring.go(1, 2, 0)
     ring.write(0)
@@ -309,8 +297,7 @@ def test_nobody_speaks_for_another_node(ring: Round) -> None:
     assert (answer["took"]["heard_ms"], answer["left"]["for"]) == ({}, ["node-1", "node-2"])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_two_versions_of_a_log_come_to_light(ring: Round) -> None:
     ring.write(0, 2)
     ring.go(0, 1, 2)
@@ -323,8 +310,7 @@ def test_two_versions_of_a_log_come_to_light(ring: Round) -> None:
             assert [seq for _key, seq, _proof in ledger.forks()] == [2]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_revoked_node_gets_no_box(ring: Round) -> None:
     ring.go(0, 1, 2)
     revoke = Revoke(ring.nodes[2].key.public, 0, None, "stolen")
@@ -337,8 +323,7 @@ def test_a_revoked_node_gets_no_box(ring: Round) -> None:
     assert ring.stop(0)["took"]["heard_ms"].keys() == {"node-1"}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_node_that_the_writer_did_not_know_is_served_by_the_next_stick(ring: Round, tmp_path: Path) -> None:
     ring.write(0, 2)
     ring.stop(0)
@@ -361,8 +346,7 @@ def test_a_folder_that_is_not_there_is_not_made(ring: Round) -> None:
     assert (status, "plug in the USB drive" in said, list(ring.stick.iterdir())) == (3, True, [])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_erased_texts_and_files_neither_stay_nor_come_back(town: Town) -> None:  # noqa: F811
     def on_stick() -> bytes:
         key, network_id = load_key_file(Path("imt-4/node.key"), b"")[0], open_home(Path("imt-4")).charter().network_id

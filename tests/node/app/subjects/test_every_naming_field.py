@@ -77,8 +77,7 @@ def test_cases_cover_the_fields_that_were_once_forgotten():
     assert {"owner", "holder", "persons", "aliases", "targets"} <= {field.name for _type, field, *_rest in CASES}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @every_case
 def test_it_is_found(town, records, case):  # noqa: F811
     _type_name, _field, entity, text = case
@@ -86,8 +85,7 @@ def test_it_is_found(town, records, case):  # noqa: F811
     assert records[text] in town.run(f"find '{words}' --format ids")[1].split()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @every_case
 def test_writer_is_warned_that_it_is_wanted(alert, case):
     type_name, field, _entity, _text = case

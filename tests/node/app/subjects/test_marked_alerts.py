@@ -74,7 +74,7 @@ def test_other_agencies_see_no_reading_that_would_give_a_secret_away():
         for line in (f"add vehicle plate={PLATE} --to mia --yes", f"hit {PLATE} --why patrol", f"find {PLATE}"):
             assert alert[:7] in "".join(run(net, "mia", *line.split())[1:]), line
         run(net, "mia", "add", "vehicle", f"plate={PLATE}", "--to=mia", "--why=patrol", "--yes")
-        until(lambda: count_readings("mia") == 4, 10, "the readings are written")
+        until(lambda: count_readings("mia") == 4, "the readings are written")
         net.settle()
         assert count_readings("scc") == 1
         assert (count_readings("mia", alert), count_readings("scc", alert)) == (4, 1)

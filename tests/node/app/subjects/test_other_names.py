@@ -15,7 +15,7 @@ from tests.support.persons import town
 from tests.support.sealed_town import answering
 
 __all__ = ["town"]
-pytestmark = [pytest.mark.slow, pytest.mark.ci]
+pytestmark = pytest.mark.medium
 
 
 def join(town, by="Karimov", born=("1979", "1979")):

@@ -24,7 +24,7 @@ from tests.support.purposes import agreed_purpose
 from tests.support.sealed_town import answering
 
 __all__ = ["town"]
-pytestmark = [pytest.mark.slow, pytest.mark.ci]
+pytestmark = pytest.mark.medium
 FOR_OFFICER = "handling.tlp=RED --to Tosheva"  # the node of mia-hq cannot read it
 PROTECTIONS = {"marked": "handling.tlp=AMBER", "for the node": "--to mia-hq", "for the officer": FOR_OFFICER}
 WHY = "--why 'case 7'"
@@ -139,18 +139,17 @@ def test_watch_reports_what_a_later_tie_leads_to_and_what_becomes_of_it(town):
         try:
             until(
                 lambda: output.read_text() or watch.poll() or not town.seizure(first),
-                60,
                 "the watch has begun",
                 poll_s=1,
             )
             town.ok(f"same {ours} {theirs}", "Karimov")
-            until(lambda: list_lines(old_alert), 30, "the alert that the tie leads to")
+            until(lambda: list_lines(old_alert), "the alert that the tie leads to")
             assert list_lines(old_alert)[0]["via"]["according_to"] == ["mia"]
             town.ok(f"same {ours} {secret}", "Karimov")
             new_alert, of_both = town.alert(hidden), town.alert(first, more=f"--target '{second}'")
-            until(lambda: list_lines(new_alert) and list_lines(of_both), 30, "the alert on the sealed name")
+            until(lambda: list_lines(new_alert) and list_lines(of_both), "the alert on the sealed name")
             town.ok(f"alert cancel {old_alert} found", "Tosheva")
-            until(lambda: list_lines(old_alert)[-1].get("change") == "cancelled", 30, "the cancellation")
+            until(lambda: list_lines(old_alert)[-1].get("change") == "cancelled", "the cancellation")
             assert len(list_lines(of_both)) == len(list_lines(new_alert)) == 1
         finally:
             watch.kill()

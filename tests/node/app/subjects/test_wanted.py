@@ -106,8 +106,7 @@ def test_every_row_is_compared_and_only_the_print_is_cut(net, monkeypatch):
 
 
 @pytest.mark.parametrize("by_words", [0, 50])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_only_matching_marked_alerts_are_logged_as_read(net, monkeypatch, by_words):
     monkeypatch.setattr(list_limits, "SOUGHT_BY_WORDS", by_words)
     marked = ALERT | {"handling": {"tlp": "AMBER"}}
@@ -128,8 +127,7 @@ def send_plain_and_sealed(town):
     ]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_text_of_a_script_goes_to_no_alert_if_their_readers_differ(town):
     alerts = send_plain_and_sealed(town)
     told = town.ok("alert sighting 01A555AA stopped --place Boysun 'Lochin is in the cab'", "Karimov")
@@ -138,8 +136,7 @@ def test_text_of_a_script_goes_to_no_alert_if_their_readers_differ(town):
         assert ("Boysun" in town.page(alert, "Karimov"), "Lochin" in town.page(alert, "Karimov")) == (True, False)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_text_goes_to_all_alerts_that_have_the_same_readers(town):
     alerts = [
         town.json("alert send --to scc-hq --target 01A555AA --yes Stop", by)["ids"][0] for by in ("Karimov", "Saidov")
@@ -148,8 +145,7 @@ def test_text_goes_to_all_alerts_that_have_the_same_readers(town):
     assert all("Nothing found" in town.page(alert) for alert in alerts)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_person_chooses_the_alerts_that_get_the_text(town, monkeypatch):
     plain, sealed = send_plain_and_sealed(town)
     monkeypatch.setattr("node.cli.terminal.prompter.TerminalPrompter.is_present", lambda _self: True)
@@ -177,8 +173,7 @@ def test_person_chooses_the_alerts_that_get_the_text(town, monkeypatch):
         ("Nexia", "only these words.", True),
     ],
 )
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_sender_sees_how_a_target_is_understood_and_is_asked_if_that_is_unclear(
     town, monkeypatch, target, meaning, is_asked
 ):
@@ -191,8 +186,7 @@ def test_sender_sees_how_a_target_is_understood_and_is_asked_if_that_is_unclear(
     assert (town.run(command, "Karimov")[0] != 0) == is_asked
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_feed_leaves_an_updated_alert_in_force_and_names_it_until_it_ends(net):
     client = net.client("mia")
     rows = {number: ALERT | {"targets": [f"45J45{number}JJ"]} for number in (1, 2)}
@@ -236,8 +230,7 @@ def test_feed_does_not_retract_a_target_that_an_officer_has_added(net):
 
 
 @pytest.mark.parametrize("plate", ["03 555 ABD KG", "KG 03 555 ABD", "03 KG 555 ABD"])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_kyrgyz_plate_keeps_its_letters_when_it_is_signed(net, plate):
     client = net.client("mia")
     alert = client.add("alert", ALERT | {"targets": ["03 555 ABD KG"]}).id
@@ -248,8 +241,7 @@ def test_kyrgyz_plate_keeps_its_letters_when_it_is_signed(net, plate):
     )
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_sighting_names_on_each_alert_only_what_that_one_wants(town):
     plain = town.json("alert send --to scc-hq --target 90P900PP --yes Stop", "Karimov")["ids"][0]
     sealed = town.json("alert send --to scc-hq --target 'Maxfiyev Anvar' --sealed --yes Stop", "Karimov")["ids"][0]
@@ -258,8 +250,7 @@ def test_sighting_names_on_each_alert_only_what_that_one_wants(town):
     assert "stopped: Maxfiyev Anvar" in town.page(sealed, "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_unchanged_and_restored_rows_of_a_feed_are_compared_too(net):
     client, rows = net.client("mia"), {number: {"plate": f"60H30{number}KK"} for number in (1, 2)}
 
@@ -271,8 +262,7 @@ def test_unchanged_and_restored_rows_of_a_feed_are_compared_too(net):
     assert feed(rows) == feed(rows) == feed(rows | {2: rows[2] | {"make": "MAN"}}) == {alert: "wanted"}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_imei_is_found_with_its_check_digit(net):
     client = net.client("mia")
     client.add("alert", ALERT | {"targets": ["IMEI 35209900176148"]})
@@ -335,15 +325,13 @@ def test_part_of_a_target_is_not_called_a_mention(net, words):
         ("AA1234560", "UZB AA 1234560"),
     ],
 )
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_what_stands_beside_a_document_is_no_part_of_its_number(town, target, number):
     town.ok(f"alert send --to scc-hq --target '{target}' --yes Stop", "Karimov")
     assert "is WANTED" in town.ok(f"add document kind=passport 'number={number}' --yes", "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_own_target_of_a_script_is_not_published_beside_a_sealed_alert(town):
     plain, _sealed = send_plain_and_sealed(town)
     town.ok("alert sighting 01A555AA stopped --target Lochin", "Karimov")
@@ -353,8 +341,7 @@ def test_own_target_of_a_script_is_not_published_beside_a_sealed_alert(town):
 @pytest.mark.parametrize(
     ("line", "is_hit"), [("comment {} '75A128BB is clean'", False), ("fix {} targets=75A128BB", True)]
 )
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_question_to_the_desks_takes_what_is_wanted_from_the_list(town, line, is_hit):
     town.ok(line.format(town.json("alert send --to scc-hq --target 40A001AA Stop", "Karimov")["ids"][0]), "Karimov")
     on_record = find_on_record(Session(home_option=Path("mia-hq")), read_selectors("75A128BB"))
@@ -384,8 +371,7 @@ def test_question_to_the_desks_takes_what_is_wanted_from_the_list(town, line, is
         ({"targets": ["KG 01 123 ABC"]}, {"narrative": "mashina KG 01 123 ABC"}, "wanted"),
     ],
 )
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_seizure_is_told_what_the_alert_means(net, alert, seizure, kind):
     client = net.client("mia")
     client.add("alert", {name: value for name, value in (ALERT | alert).items() if value})
@@ -428,8 +414,7 @@ def test_stop_names_the_alert_that_possibly_wants_what_may_also_be_an_id(town):
     assert f"alert {alert[:7]}, which only possibly" in town.refused("alert sighting 935550011 stopped", "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_stop_on_several_alerts_signs_only_what_the_officer_typed(town):
     for target in ("Aliyev Sardor 1970, 01A777BC", "Aliyev Sardor 1995"):
         town.ok(f"alert send --to mia-hq --target '{target}' Stop --yes", "Karimov")
@@ -449,8 +434,7 @@ def test_text_that_may_answer_a_sealed_alert_is_not_published_on_a_plain_one(tow
     assert "Lochin" not in town.page(plain)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_officer_says_which_of_two_wanted_namesakes_was_stopped(town, monkeypatch):
     older, younger = send(town, "Karimov Olim Aliyevich 1980"), send(town, "Karimov Olim Valiyevich 1991")
     monkeypatch.setattr("node.cli.terminal.prompter.TerminalPrompter.is_present", lambda _self: True)
@@ -461,15 +445,13 @@ def test_officer_says_which_of_two_wanted_namesakes_was_stopped(town, monkeypatc
     assert ["stopped" in town.page(alert) for alert in (older, younger)] == [True, False]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_look_up_finds_the_alert_that_wants_a_name_in_another_division(town):
     alert = send(town, "Aminov Muhammad Ali 1990")
     assert town.run("find Aminov Muhammadali 1990 --format ids")[:2] == (0, f"{alert}\n")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_news_say_that_a_marked_alert_was_not_compared_with_new_seizures(town):
     town.ok(
         "add alert kind=alert status=actual to=scc-hq instruction=Stop targets=01A777BC handling.tlp=AMBER", "Karimov"
@@ -483,15 +465,13 @@ def test_news_say_that_a_marked_alert_was_not_compared_with_new_seizures(town):
     ("target", "words"),
     [("паспорт АД 8812340", "AD8812340"), ("тел. 555-66-77", "+998905556677"), ("4412345", "AA4412345")],
 )
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_look_up_of_a_phone_or_passport_lists_the_alert_that_wants_a_part_of_it(town, target, words):
     alert = town.json(f"alert send --to scc-hq --target '{target}' Stop --yes", "Karimov")["ids"][0]
     assert alert in json.dumps(town.json(f"find {words}"))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_update_says_which_plate_was_wanted_only_by_the_earlier_text(town):
     alert = town.json("alert send --to scc-hq 'Stop 20A555BB' --yes", "Karimov")["ids"][0]
     assert "20A555BB: no longer wanted" in town.ok(
@@ -507,8 +487,7 @@ def test_update_says_which_plate_was_wanted_only_by_the_earlier_text(town):
         ("'Stop 30J333JA now'", "vehicles=30J333JA"),
     ],
 )
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_case_offers_the_seizure_of_any_number_that_its_alert_wants(town, wanting, naming):
     case = town.json("add case title=Shamol", "Karimov")["ids"][0]
     alert = town.json(f"alert send --to scc-hq {wanting} --yes", "Karimov")["ids"][0]
@@ -517,8 +496,7 @@ def test_case_offers_the_seizure_of_any_number_that_its_alert_wants(town, wantin
     assert seizure[:7] in town.page(case)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_stop_for_two_alerts_keeps_the_driver_with_his_car(town):
     first = town.json("alert send --to scc-hq --target 20H222HA --target 'Tursunov Bekzod' Stop --yes", "Karimov")
     town.ok("alert send --to scc-hq --target 90F955FA Stop --yes", "Karimov")
@@ -526,8 +504,7 @@ def test_stop_for_two_alerts_keeps_the_driver_with_his_car(town):
     assert town.json(f"show {first['ids'][0]}")["steps"][-1]["fields"]["target"] == "20H222HA, Tursunov Bekzod"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_alert_that_only_the_key_opens_is_reported_once_signing_has_opened_it(town, monkeypatch):
     town.ok(
         "add alert kind=alert status=actual to=mia-hq targets=80E844EA instruction=Stop --to Karimov --yes", "Tosheva"

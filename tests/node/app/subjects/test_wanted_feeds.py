@@ -26,8 +26,7 @@ def list_wanted(town, by="Karimov"):
     return {target["value"]: target["alert"] for target in town.json("wanted", by)["targets"]}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @plain_and_sealed
 def test_feed_repeats_the_changes_that_a_revocation_has_undone(town, options):
     town.hire("Program", "mia", "mia-hq")
@@ -44,8 +43,7 @@ def test_feed_repeats_the_changes_that_a_revocation_has_undone(town, options):
     assert "20A002AA" in list_wanted(town), "an officer's decision stays"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @plain_and_sealed
 def test_alert_that_was_written_again_stays_with_its_row_and_ends_with_it(town, options):
     town.hire("Program", "mia", "mia-hq")
@@ -77,8 +75,7 @@ def test_new_key_does_not_double_a_register_that_it_cannot_read_yet(town):
     assert [*list_wanted(town, "Program-2")] == ["20A001AA"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_feed_leaves_alone_what_another_agency_has_written_again(town):
     town.hire("Program", "mia", "mia-hq")
     last = town.json("add case title=Burgut", "Program")["ids"][0]
@@ -101,16 +98,14 @@ def test_unreadable_records_stop_only_the_imports_that_would_go_wrong(town):
     assert "cannot decrypt 1 of" in town.refused(f"{line} --whole --publish --yes", "Yusupov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_sealed_files_of_one_name_do_not_stop_each_other(town):
     for officer, plate in (("Karimov", "20A001AA"), ("Yusupov", "20A002AA")):
         Path("cars.csv").write_text(f"plate;make\n{plate};MAN\n")
         assert "1 written" in town.ok(f"import cars.csv --type vehicle --to {officer} --yes", officer)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_feed_says_that_a_target_of_a_changed_row_stays_removed(net):
     client = net.client("mia")
 
@@ -125,8 +120,7 @@ def test_feed_says_that_a_target_of_a_changed_row_stays_removed(net):
     assert [feed("75A001AA"), feed("75A001AA", "75A002AA")] == [0, 1]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_follower_at_a_stopped_node_gets_its_list_again_with_a_warning(net, monkeypatch):
     monkeypatch.setattr("node.app.feed.following._QUIET_S", 0.1)
     client = net.client("mia")

@@ -10,7 +10,7 @@ import xlsxwriter
 from tests.support.sealed_town import town as town
 from tests.support.workbooks import write_ods
 
-pytestmark = [pytest.mark.slow, pytest.mark.ci]
+pytestmark = pytest.mark.medium
 
 
 def preview(town, header, *rows):

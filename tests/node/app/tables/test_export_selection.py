@@ -16,7 +16,7 @@ from tests.histories.officers import PASSPHRASE
 from tests.support.page_world import serving_officer
 from tests.support.sealed_town import Town
 
-pytestmark = [pytest.mark.slow, pytest.mark.ci]
+pytestmark = pytest.mark.medium
 SEALED = "--to mia-hq,scc-hq"
 
 

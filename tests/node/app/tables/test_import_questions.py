@@ -33,8 +33,7 @@ def test_the_region_of_a_place(place: str, regions: list[str]) -> None:
     assert find_regions(place) == regions
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_without_a_terminal_no_region_is_guessed(town: Town) -> None:  # noqa: F811
     write("Termez", "Tashkent", "Qorasuv ko‘chasi")
     told = town.json("import t.csv --yes", "Karimov")
@@ -42,8 +41,7 @@ def test_without_a_terminal_no_region_is_guessed(town: Town) -> None:  # noqa: F
     assert told["warnings"] == ['seizures that are written with "region unknown": 2 (Tashkent, Qorasuv ko‘chasi)']
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_person_says_where_it_was_and_what_a_column_holds(town: Town) -> None:  # noqa: F811
     write("Termez", "Qorasuv ko‘chasi")
     with saying("it is one of", "suspects", "Andijan", "yes"):
@@ -58,8 +56,7 @@ def test_a_person_says_where_it_was_and_what_a_column_holds(town: Town) -> None:
     assert written(town, "suspects")["Denov"] == ["Rahimov 3"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_an_unclear_place_is_asked_about_after_an_answer_has_changed_the_map(town: Town) -> None:  # noqa: F811
     rows = "01.02.2025;Termez;heroin;10\n02.02.2025;Qorasuv ko‘chasi;heroin;20\n"
     Path("t.csv").write_text("Date;Place;Substance;Amount\n" + rows)
@@ -68,8 +65,7 @@ def test_an_unclear_place_is_asked_about_after_an_answer_has_changed_the_map(tow
     assert written(town, "region") == {"Termez": "UZ-SU", "Qorasuv ko‘chasi": "UZ-AN"}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_reading_that_refused_rows_is_shown_again_and_can_be_left(town: Town) -> None:  # noqa: F811
     Path("t.csv").write_text(HEAD + "1;soon;Termez;heroin;10;Rahimov\n")
     with saying("leave it out", "yes"):
@@ -80,8 +76,7 @@ def test_a_reading_that_refused_rows_is_shown_again_and_can_be_left(town: Town) 
     assert "Every agency will read it." in screen  # though nothing came to be signed
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_unknown_columns_are_asked_about_and_errors_are_told_once(town: Town) -> None:  # noqa: F811
     rows = "10.03.2026,Termez,heroin,120 g,75 A 111 AA,Aliyev Vali\n13.03,Boysun,marihuana,300,,\n"
     Path("t.csv").write_text("Date,Place,Drug,Weight,Car,Name\n" + rows)
@@ -92,8 +87,7 @@ def test_unknown_columns_are_asked_about_and_errors_are_told_once(town: Town) ->
     assert screen.count('line 3: the amount "300" has no unit, such as g or kg; the date "13.03" has no year') == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_refused_rows_name_their_columns_before_the_question(town: Town) -> None:  # noqa: F811
     rows = [
         "14.03.2025;Buxoro;geroin;2;kg", "soon;Buxoro;geroin;2;kg", "14.03.2025;Buxoro;opiy;much;kg",

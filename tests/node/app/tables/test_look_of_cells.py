@@ -161,8 +161,7 @@ def test_struck_out_digits_in_a_web_page_join_no_number(tmp_path):
     assert "struck out" in read_file(tmp_path / "t.xls")[0]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_struck_out_row_stays_refused_in_the_table_of_refused_rows(town):
     write_xlsx(Path("t.xlsx"), [HEADER, ROW, ROW], struck_lines=[2])
     assert town.run("import t.xlsx --yes --refused r.xlsx", "Karimov")[0] == 1

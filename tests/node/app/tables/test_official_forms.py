@@ -61,7 +61,7 @@ def outcomes_of(folder: Path, seeds: Iterable[int], **options: float) -> dict[st
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("count", [pytest.param(20, marks=pytest.mark.ci), 1000])
+@pytest.mark.parametrize("count", [pytest.param(20, marks=pytest.mark.medium), 1000])
 def test_form_gives_the_records_of_its_clean_table(tmp_path: Path, count: int) -> None:
     outcomes = outcomes_of(tmp_path, range(count))
     assert (outcomes["misread"], outcomes["false difference"]) == ([], [])
@@ -70,6 +70,6 @@ def test_form_gives_the_records_of_its_clean_table(tmp_path: Path, count: int) -
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("count", [pytest.param(10, marks=pytest.mark.ci), 1000])
+@pytest.mark.parametrize("count", [pytest.param(10, marks=pytest.mark.medium), 1000])
 def test_record_that_looks_like_another_row_is_never_lost(tmp_path: Path, count: int) -> None:
     assert outcomes_of(tmp_path, range(count), disguised_share=1)["misread"] == []

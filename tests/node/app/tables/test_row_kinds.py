@@ -149,8 +149,7 @@ def test_listed_drug_with_more_words_is_that_drug_or_a_question(name: str, code:
         assert substance_written(name, choose, typed=False) == code
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("name", ["героин", "кокаин", "гашиш", "кодеин", "марихуана"])
 def test_a_slip_of_one_russian_letter_is_never_signed_as_a_new_drug(name: str) -> None:
     """Some of these letters become two Latin ones: «героен» is geroyen."""
@@ -193,8 +192,7 @@ def test_number_in_a_column_of_times(tmp_path: Path, numbers: tuple[float, ...],
     ]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("write", [write_xlsx, write_ods])
 @pytest.mark.parametrize("offset", [4, 10, 14, 22])
 def test_workbook_whose_zip_headers_disagree_is_read_or_refused_whole(
@@ -261,8 +259,7 @@ def test_unclear_row_is_refused_in_a_script_and_asked_about_at_a_terminal(town: 
     assert "1 written, 2 were already imported, 0 refused" in screen
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_refused_row_keeps_the_unit_of_its_own_header(town: Town) -> None:
     Path("u.csv").write_text(TWO + "Дата;Область;Вид;Вес, кг\nскоро;Бухара;героин;2\n")
     assert "line 5: seized_at" in town.refused("import u.csv --yes --refused fix.csv", "Karimov")
@@ -271,8 +268,7 @@ def test_refused_row_keeps_the_unit_of_its_own_header(town: Town) -> None:
 
 
 @pytest.mark.usefixtures("store_stays_open")
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_unit_that_was_given_for_one_file_is_only_mentioned_for_the_next(town: Town) -> None:
     for name, row in (("customs", "героин;2,5"), ("police", "гашиш;350")):
         Path(f"{name}.csv").write_text(f"Дата;Область;Вид;Вес\n03.04.2025;Бухара;{row}\n")

@@ -51,8 +51,7 @@ def test_number_cells_and_text_cells_do_not_decide_for_each_other(tmp_path: Path
 
 
 @WRITERS
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_hidden_merged_and_error_cells_are_found_in_every_format(tmp_path: Path, write: Callable) -> None:
     rows = [*ROWS, ["04.03.2026", "Навои", "опий", 3, "#REF!"], ["05.03.2026", None, "опий", 4, "Олимов Бек"]]
     write(tmp_path / "t.csv", rows, hidden_lines=[3], hidden_columns=[0], merges=[Merge(4, 5, 1)])
@@ -100,8 +99,7 @@ def test_stray_cell_is_named(tmp_path: Path, write: Callable) -> None:
         sheet_of(tmp_path / "t", "t")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_workbook_that_unpacks_to_too_much_is_refused(tmp_path: Path) -> None:
     write_xlsx(tmp_path / "t", ROWS)
     with zipfile.ZipFile(tmp_path / "t", "a", zipfile.ZIP_DEFLATED) as archive:
@@ -110,8 +108,7 @@ def test_workbook_that_unpacks_to_too_much_is_refused(tmp_path: Path) -> None:
         sheet_of(tmp_path / "t", "t")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_text_that_very_many_cells_share_does_not_fill_the_memory(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

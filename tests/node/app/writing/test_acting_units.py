@@ -25,8 +25,7 @@ def reads(town, record):
 
 
 @pytest.mark.parametrize(("type_name", "name"), FIELDS)
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_script_is_only_warned_for_a_new_record_and_for_a_correction(shared_town, type_name, name):
     fields = example_words(type_name, name).replace("imt-4", "mia-hq").replace("scc-hq", "mia-hq")
     line = f"add {type_name} {fields} --to mia-hq --yes {name}="
@@ -36,8 +35,7 @@ def test_a_script_is_only_warned_for_a_new_record_and_for_a_correction(shared_to
     assert f"hamkor tell {record[:7]}" in shared_town.ok(f"fix {record.strip()} {name}=scc-hq", "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_person_may_share_or_decline_and_the_step_is_written_either_way(town):
     asset = add("asset", {"serial": "R-1", "kind": "radio", "holder_unit": "mia-hq"}, readers=["mia-hq"])
     with answering("no"):
@@ -51,8 +49,7 @@ def test_a_person_may_share_or_decline_and_the_step_is_written_either_way(town):
     assert reads(town, case)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_who_may_not_share_is_told_why_and_gets_no_offer(shared_town):
     fields = {"serial": "R-2", "kind": "radio", "holder_unit": "scc-hq", "handling": {"codes": ["H1"]}}
     asset = add("asset", fields, readers=["scc-hq"])

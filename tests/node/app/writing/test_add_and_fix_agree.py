@@ -132,10 +132,7 @@ def compare(town, type_name, *, is_person):
 
 @pytest.mark.parametrize(
     "type_name",
-    [
-        pytest.param(name, marks=[] if name == "retention" else [pytest.mark.slow, pytest.mark.ci])
-        for name in type_names()
-    ],
+    [pytest.param(name, marks=[] if name == "retention" else [pytest.mark.medium]) for name in type_names()],
 )
 def test_a_script_gets_the_same_state_warnings_and_refusals(town, type_name):
     differences = []
@@ -153,8 +150,7 @@ def test_a_script_gets_the_same_state_warnings_and_refusals(town, type_name):
     assert differences == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("type_name", ["alert", "evidence", "operation", "rfi", "sop"])
 def test_a_person_gets_the_same_state_and_refusals(town, type_name):
     differences = {

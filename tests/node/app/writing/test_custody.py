@@ -63,8 +63,7 @@ def test_unit_can_undo_all_handovers_in_its_place_or_the_one_that_it_names():
         list_reclaimable(Session(), exhibit, "ordinary")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_only_a_coordinator_of_its_agency_hands_on_for_a_dissolved_unit_and_names_how_that_got_the_exhibit(town):
     town.hire("Last", "mia", "imt-7")
     town.card("Uncertified", "mia", "mia-hq", more="--role coordinator")

@@ -28,8 +28,7 @@ def theirs(shared_town):
     return [add("seizure", seizure_at(time, vehicles=["01A777BC"]), "Tosheva") for time in TIMES]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_each_answer_is_signed_with_its_own_seizure_beside_the_links_that_it_had(theirs, monkeypatch):
     monkeypatch.setattr(duplicates, "LIMIT_MAX", 2)  # the twins are fetched in two requests
     earlier_link = {"to": theirs[3], "relation": "related"}
@@ -74,8 +73,7 @@ def test_report_without_a_time_is_no_twin_of_one_that_is_dated_1970(theirs):
     assert TwinCheck(session_of()).find_twin(undated) is None
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_officer_is_told_once_when_the_reports_to_compare_are_too_many_and_no_day_counts_twice(theirs, monkeypatch):
     monkeypatch.setattr(duplicates, "_POOL_SIZE_MAX", 3)
     check = TwinCheck(session_of())

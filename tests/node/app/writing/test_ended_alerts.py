@@ -22,8 +22,7 @@ def plan(*rows):
     return [(alert.record.hex(), cause) for alert, cause in plan_ends(session_of(), rows)]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_each_returning_alert_gets_an_end_with_its_own_cause(alerts):
     rows = returning(alerts["ours"], "mia", "replaced"), returning(alerts["ended"], "mia")
     assert plan(*rows) == [(alerts["ours"], "replaced"), (alerts["ended"], "cancelled")]

@@ -89,8 +89,7 @@ def test_a_feed_keeps_a_mark_that_its_rows_stop_mentioning(shared_town):
     assert feed(make="MAN", handling={"tlp": "GREEN", "codes": []}) == (1, True, "")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_tie_brings_its_mark_which_outlasts_it_until_the_sources_agency_asks(town):
     seizure, other = add_example(town, "seizure", MARKED), add_example(town, "seizure", "place=Denov")
     exhibit = add("evidence", {**EXHIBIT, "handling": {"review_at": "2036-01-01"}}, "Tosheva")
@@ -122,8 +121,7 @@ def test_an_update_keeps_what_it_leaves_out_and_a_link_to_a_source_marks_too(sha
     assert "Only mia" in shared_town.refused(f"fix {other} --unset handling --why audit", "Tosheva")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_sealed_record_is_tied_only_to_what_its_readers_may_be_shown(town):
     seizure = add_example(town, "seizure", "handling.codes=H1 --to scc-hq --yes")
     wide, narrow = (add("evidence", EXHIBIT, "Tosheva", [to]) for to in ("Aliyev", "Karimov"))
@@ -132,8 +130,7 @@ def test_a_sealed_record_is_tied_only_to_what_its_readers_may_be_shown(town):
     assert "Only mia" in town.refused(f"fix {narrow} --unset handling --why audit", "Tosheva")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_after_concurrent_corrections_the_strictest_mark_holds_until_somebody_names_it(town):
     car = add("vehicle", {**CAR, "handling": AMBER_H2})
     town.carry("mia-hq", "scc-hq")

@@ -7,8 +7,7 @@ from node.app.writing.path import write_record
 from tests.support.write_path import session_of
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_write_that_was_noted_but_never_left_the_program_is_done_again_and_then_never_again(town):
     def write_case():
         session = session_of()

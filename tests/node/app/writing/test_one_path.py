@@ -45,8 +45,7 @@ session.sign(node, key, path, "act", drafts); file.write(text); pen.seal(text)
     assert sorted(signing_calls(ast.parse(sample))) == ["client.write", "seal", "session.sign", "session.write"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_nothing_else_signs_a_record_or_a_step():
     paths = [path for folder in ("app", "cli", "web") for path in (ROOT / "node" / folder).rglob("*.py")]
     calls = {(name, path.as_posix()) for path in paths for name in signing_calls(parsed(path))}

@@ -34,16 +34,14 @@ def list_offered(seen):
     return [text.partition(" is also known as ")[2].partition(":")[0] for text in offers]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_alert_wants_the_typed_targets_and_each_name_that_the_officer_accepts(person):
     with as_person("yes", "no", "yes") as seen:
         assert offer(["01A777BC", KARIMOVA]) == ["01A777BC", KARIMOVA, TURSUNOVA, NAZAROVA]
     assert seen.questions == [f"Add «{name}» to the targets?" for name in (TURSUNOVA, OLIMOVA, NAZAROVA)]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_script_is_told_each_name_with_its_source_and_its_doubt_and_none_is_added(person):
     with as_script() as seen:
         assert offer([NAMES[0]]) == [NAMES[0]]

@@ -213,8 +213,7 @@ def test_the_addressees_of_a_new_record_become_readers_only_if_a_person_confirms
     assert reads(town, out.strip(), "Tosheva")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_the_sender_sees_who_cannot_read_and_a_cancellation_only_warns(town):
     town.ok("readers shamol --add mia-hq,scc-hq --yes", "Karimov")
     fields = "kind=alert status=actual to=scc-hq instruction=Stop"
@@ -238,8 +237,7 @@ def test_the_sender_sees_that_a_unit_has_no_officers_left(town):
     assert town.json("rfi due")["rows"][0]["units"][0]["obstacle"] == "no_officers"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(
     ("to", "waits"), [("Yusupova", True), ("дилноза", True), ("Yusupova Aziza", False), ("hq", False)]
 )

@@ -93,8 +93,7 @@ def test_update_of_a_foreign_alert_goes_no_further_than_that_alert_may(town, tex
     assert f"comes from {alert[:7]}" in town.refused(f"tell {update} --to Umarov --yes", "Tosheva")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(("answers", "is_shared"), [(("yes", "yes"), True), (("no", "yes"), False), ((), False)])
 def test_sharing_a_seizure_names_its_exhibits_and_offers_them(town, answers, is_shared):
     seizure = write(town, f"{SEIZURE} --to mia-hq")
@@ -114,8 +113,7 @@ def test_red_exhibit_is_not_shared_along_with_its_seizure(town):
     assert "slabs" not in town.run(f"show {exhibit} --why 'case 7'", "Tosheva")[1]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("readers", ["", "--to mia-hq"])
 @pytest.mark.parametrize("answer", ["yes", "no", ""])
 def test_marking_a_seizure_names_its_exhibits_and_offers_them(town, answer, readers):
@@ -242,8 +240,7 @@ def test_person_can_share_with_a_unit_by_its_usual_name(town, monkeypatch):
     assert "scc" in town.page(seizure, "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(("answers", "is_sealed"), [(("yes",), True), (("no",), False)])
 def test_seizure_on_a_sealed_alert_is_offered_to_its_sender_at_the_terminal(town, answers, is_sealed):
     town.ok("alert send --to mia-hq --target 60C444CC Quiet --sealed --yes", "Tosheva")
@@ -261,8 +258,7 @@ def test_task_beyond_the_readers_of_another_agencys_limited_case_is_warned_of(to
     assert (f"{case[:7]} is marked H1. Without the consent of mia," in said) == is_warned
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("is_cancelled", [False, True])
 def test_seizure_on_one_line_is_offered_the_readers_of_a_sealed_alert(town, is_cancelled):
     alert = write(town, "alert send --to mia-hq --sealed --target 75L604TB --yes Stop")
@@ -293,8 +289,7 @@ def test_handling_code_is_added_and_removed_like_any_item(town):
         assert town.json(f"show {person} --why 'case 7'", "Karimov")["marked"] == mark
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("tip_readers", ["mia-hq", "Karimov"])
 @pytest.mark.parametrize("case_readers", ["scc-hq", "Tosheva"])
 def test_purpose_for_a_sealed_record_does_not_reach_the_readers_of_its_case(town, tip_readers, case_readers):

@@ -21,8 +21,7 @@ def town(shared_town):
     return shared_town
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_receivers_are_the_other_units_and_then_the_other_officers_who_still_serve(town):
     assert list_receivers(session_of()) == [
         ("imt-4", "imt-4"),

@@ -165,8 +165,7 @@ def test_correction_that_makes_a_seizure_a_second_report_is_signed_with_the_answ
     assert [link["to"] for link in shown["links"]] == [theirs]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_second_report_is_told_what_to_propose_for_the_one_that_counts(town):
     drugs = "items='heroin 5 kg powder; opium 2 kg powder'"
     fields = f"add seizure seized_at='2017-05-01 10:00' region=UZ-SU counting_agency=scc {drugs}"

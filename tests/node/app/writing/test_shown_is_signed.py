@@ -102,9 +102,7 @@ def play(town, case, ending):
 @pytest.mark.parametrize(
     ("command", "number"),
     [
-        pytest.param(
-            command, number, marks=[] if command in QUICK and number < 2 else [pytest.mark.slow, pytest.mark.ci]
-        )
+        pytest.param(command, number, marks=[] if command in QUICK and number < 2 else [pytest.mark.medium])
         for command, cases in CASES.items()
         for number in range(len(cases))
     ],

@@ -51,8 +51,7 @@ def exhibit(town):
     return town.json("add evidence exhibit_no=1 object=bag seal_no=A1 net_mass_g=10", "Last")["ids"][0]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_early_time_does_not_end_an_alert_that_always_had_an_officer(town):
     alert = send(town)
     town.hire("Next", "sss", "sss-hq")
@@ -64,8 +63,7 @@ def test_early_time_does_not_end_an_alert_that_always_had_an_officer(town):
     assert is_wanted(town)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("seal", ["", "--sealed"])
 def test_agency_is_told_of_an_end_in_its_place_and_undoes_it(town, monkeypatch, seal):
     alert = send(town, seal)
@@ -84,8 +82,7 @@ def test_agency_is_told_of_an_end_in_its_place_and_undoes_it(town, monkeypatch, 
     assert is_wanted(town)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_readers_of_a_sealed_alert_know_what_the_coordinator_knew(town, monkeypatch):
     fields = f"kind=alert status=actual to[]=mia-hq instruction=Stop targets[]={PLATE}"
     alert = town.json(f"add alert {fields} --to Karimov --to sss --yes", "Umarov")["ids"][0]  # no node reads it
@@ -99,8 +96,7 @@ def test_readers_of_a_sealed_alert_know_what_the_coordinator_knew(town, monkeypa
     assert is_wanted(town)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_end_after_a_wrong_clock_has_the_true_time_and_cannot_be_erased(town, monkeypatch):
     alert = send(town)
     with monkeypatch.context() as patch:
@@ -122,8 +118,7 @@ def test_end_after_a_wrong_clock_has_the_true_time_and_cannot_be_erased(town, mo
         assert town.json(f"show {record}", at="scc-hq")["end"]["time_ms"] <= wall_ms()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("readers", ["--sealed", "--to Karimov --to sss"])
 def test_sealed_entries_after_a_wrong_clock_have_the_true_time(town, monkeypatch, readers):
     with monkeypatch.context() as patch:
@@ -140,8 +135,7 @@ def test_sealed_entries_after_a_wrong_clock_have_the_true_time(town, monkeypatch
 
 
 @pytest.mark.parametrize("writer", ["Saidov", "Karimov"])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_nobody_hands_on_for_a_unit_that_has_an_officer(town, exhibit, writer):
     town.hire("Other", "mia", "imt-7")
     town.ok("certify Last.card --unit imt-4", "mia")
@@ -172,8 +166,7 @@ def test_unit_is_told_of_a_handover_in_its_place_and_reclaims_it(town, monkeypat
     assert "TWICE" not in town.ok("evidence list")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_page_offers_to_reverse_both(town, exhibit, tmp_path):
     alert = town.json(f"alert send --to mia-hq --target {PLATE} Stop --yes", "Umarov")["ids"][0]
     town.ok("revoke Umarov --reason left --yes", "sss")
@@ -197,8 +190,7 @@ def test_page_offers_to_reverse_both(town, exhibit, tmp_path):
     assert "no handover is pending" in town.refused(f"evidence take {exhibit} {CONDITION}", "Tosheva")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_exhibit_changes_lists_when_the_departure_arrives_after_the_handover(town, exhibit):
     town.carry("mia-hq", "scc-hq")
     Path("scc-hq/unsure").unlink()  # as after a sync

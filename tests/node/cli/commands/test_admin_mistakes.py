@@ -45,8 +45,7 @@ def terminal(monkeypatch: pytest.MonkeyPatch) -> Iterator[tuple[int, int]]:
         yield keyboard, program
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_refusal_that_needs_no_passphrase_comes_before_the_prompt(network: Network, prompts: list[str]) -> None:
     network.run("--home", "scc", "revoke", "Karimov", "--reason", "left", "--key", "scc.key", "--yes")
     network.run("--home", "scc", "revoke", "Chief", "--reason", "left", "--key", "scc.key", "--yes")
@@ -71,8 +70,7 @@ def test_refusal_that_needs_no_passphrase_comes_before_the_prompt(network: Netwo
     assert len(prompts) == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_unlock_is_suggested_only_where_it_would_work(network: Network, prompts: list[str]) -> None:
     def errors_of_two_writes() -> str:
         (network.folder / "tosheva.key.asked").unlink(missing_ok=True)
@@ -131,8 +129,7 @@ def test_what_is_typed_while_a_passphrase_is_checked_is_neither_shown_nor_left_f
     assert os.read(program, 100) == b"next command\n"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_audit_of_an_older_backup_says_what_to_run_and_still_fails(network: Network) -> None:
     network.text("--home", "scc", "copy", "old copy")
     network.write("tosheva", "add", "case", "title=Route")

@@ -39,8 +39,7 @@ def hits(out: str) -> dict[str, Any]:
     return {hit["id"]: hit for hit in json.loads(out)["hits"]}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_find_shows_what_was_known_then_and_says_when_that_was(anyhow: Past) -> None:
     out = anyhow.ok("node-1", anyhow.first[:12], "find", "type:seizure")
     head, *lines = out.splitlines()
@@ -58,8 +57,7 @@ def test_find_shows_what_was_known_then_and_says_when_that_was(anyhow: Past) -> 
     assert later[anyhow.early]["fields"]["place"] == "Moved yard"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_show_history_and_statistics_are_of_then(anyhow: Past) -> None:
     assert "Early yard" in anyhow.ok("node-1", anyhow.first, "show", anyhow.early)
     assert "Moved yard" not in anyhow.ok("node-1", anyhow.first, "history", anyhow.early)
@@ -75,8 +73,7 @@ def test_show_history_and_statistics_are_of_then(anyhow: Past) -> None:
     assert (status, "nothing on record here" in err) == (1, True)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_marked_records_of_then_are_read_for_a_purpose_that_the_home_itself_notes(anyhow: Past) -> None:
     assert "Secret" not in anyhow.ok("node-1", anyhow.first, "find", "heroin")
     status, out, err = anyhow.run("node-1", anyhow.first, "show", anyhow.secret)
@@ -90,8 +87,7 @@ def test_marked_records_of_then_are_read_for_a_purpose_that_the_home_itself_note
     assert {"why": "court 12", "command": "as-of show"}.items() <= after[0].items()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_what_is_marked_now_needs_a_purpose_also_where_it_was_open_then(past: Past) -> None:
     record = past.office.write(0, *SEIZURE, "place=Open yard", by=0)
     then = past.attest(FIRST_MS + 7 * DAY_MS // 4)
@@ -102,8 +98,7 @@ def test_what_is_marked_now_needs_a_purpose_also_where_it_was_open_then(past: Pa
     assert "Open yard" in past.ok("node-1", then, "show", record, "--why", "case 9")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_proof_of_a_marked_record_is_written_for_a_purpose_only(past: Past, tmp_path: Path) -> None:
     words = ("prove", past.secret, "-o", tmp_path / "proof.html", "--partial")
     status, _, err = past.office.run(0, *words)
@@ -121,8 +116,7 @@ def readings(past: Past) -> list[dict[str, Any]]:
     return sorted(rows, key=lambda row: -int(row["time_ms"]))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_copy_is_kept_used_again_made_anew_when_deleted_and_bounded(past: Past) -> None:
     past.ok("node-1", past.first, "find", "heroin")
     made = (past.copies / past.first / "store" / "data.mdb").stat()
@@ -137,8 +131,7 @@ def test_copy_is_kept_used_again_made_anew_when_deleted_and_bounded(past: Past) 
     assert len(hits(past.ok("node-1", past.first, "find", "type:seizure", "--json"))) == 2
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_checkpoint_that_does_not_add_up_is_told_and_shows_nothing(past: Past) -> None:
     lie = past.attest(FIRST_MS + 10 * DAY_MS, root=bytes(32))
     status, out, err = past.run("node-1", lie, "find", "heroin")
@@ -148,8 +141,7 @@ def test_checkpoint_that_does_not_add_up_is_told_and_shows_nothing(past: Past) -
     past.attest(FIRST_MS + 11 * DAY_MS)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_what_is_not_here_is_counted_by_log(past: Past) -> None:
     with closing(open_lmdb(past.office.nodes[0].home.store_path, readonly=True)) as storage:
         ledger = load(storage)
@@ -196,16 +188,14 @@ def test_what_was_closed_or_erased_since_is_neither_shown_nor_in_any_copy(past: 
         (("node-1", "7d"), 2, "arguments: find"),
     ],
 )
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_what_cannot_be_asked_is_said(past: Past, words: tuple[str, ...], status: int, told: str) -> None:
     found, out, err = past.run(*words)
     assert (found, out) == (status, "")
     assert told in err
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_of_several_nodes_of_a_unit_all_are_listed(past: Past) -> None:
     root = seeded("test", "mia")
     with closing(open_lmdb(past.office.nodes[0].home.store_path)) as storage:

@@ -104,8 +104,7 @@ def large_world(entries: int) -> World:
     return world
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_all_cores_find_what_one_finds(folder: Path) -> None:
     world = large_world(6000)
     raw = bundle(world)
@@ -121,8 +120,7 @@ def test_all_cores_find_what_one_finds(folder: Path) -> None:
         assert found.sound
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_process_that_checks_knows_what_was_checked(monkeypatch: pytest.MonkeyPatch) -> None:
     world = large_world(600)
     runs = [run for run in world.runs() if len(run.rows) == 100]
@@ -151,8 +149,7 @@ def test_process_that_is_killed_is_an_error_and_not_a_finding() -> None:
         list(on_all_cores(Killing(NETWORK), tasks))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_sound_sources_side_by_side(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     world = sound_world()
     checkpoint(world, "node")
@@ -166,8 +163,7 @@ def test_sound_sources_side_by_side(folder: Path, capsys: pytest.CaptureFixture[
     assert (found["faults"], found["notes"]) == ([], [])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_file_that_was_damaged_on_its_way_accuses_nobody(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     sound = written(folder, "a", sound_world())
     raw = bytearray(sound.read_bytes())
@@ -242,8 +238,7 @@ def test_since_a_checkpoint_by_its_id_and_by_nothing(folder: Path, capsys: pytes
         assert error.count("\n") == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_interrupted_audit_says_how_to_go_on_and_goes_on(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     written(folder, "big.bundle", large_world(9_000))
     status, whole, _ = audit(capsys, "big.bundle")
@@ -314,8 +309,7 @@ def test_summary_and_page_say_until_when_each_agency_attests(folder: Path, capsy
     assert "in the future: a clock is wrong (ahead)" in capsys.readouterr().out
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_altered_copy_is_named_before_any_officer(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     world = sound_world()
     checkpoint(world, "node")
@@ -396,8 +390,7 @@ sys.exit(main())
 """
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("moment", ["signatures", "answers"])
 def test_killed_audit_leaves_no_process_and_no_file(folder: Path, moment: str) -> None:
     written(folder, "b", large_world(1200))
@@ -409,7 +402,7 @@ def test_killed_audit_leaves_no_process_and_no_file(folder: Path, moment: str) -
     killed = subprocess.run(command, capture_output=True, check=False, env=os.environ | places, timeout=60)
     assert killed.returncode == -signal.SIGKILL, killed.stderr
     (scratch,) = temporary.glob("hamkor/*/scratch")
-    until(lambda: not any(scratch.iterdir()), 30, "the audit's own index is deleted")
+    until(lambda: not any(scratch.iterdir()), "the audit's own index is deleted")
     assert [path for path in temporary.rglob("*") if path.is_file()] == []
 
 

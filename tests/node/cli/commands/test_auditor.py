@@ -115,8 +115,7 @@ def edit_index(*statements):
 # -- reading a bundle or a copy -----------------------------------------------------------------------
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_every_reading_command_works_on_a_copy_and_leaves_it_unchanged(ids):
     chunk = next(path for path in Path("copy/files").glob("??/*") if path.read_bytes() == b"a photo")
     arguments = dict.fromkeys(("show", "history", "receipts", "erased", "fetch"), ids.seizure)
@@ -141,8 +140,7 @@ def test_every_reading_command_works_on_a_copy_and_leaves_it_unchanged(ids):
     assert chunk.exists()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_bundle_copy_and_node_give_the_same_records(ids):
     home = str(ids.folder / "mia-hq")
     before = content_of(home)
@@ -155,8 +153,7 @@ def test_bundle_copy_and_node_give_the_same_records(ids):
     assert run(f"--charter charter comment {ids.alert} text")[0] == 2
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_no_table_of_a_copy_but_its_rows_decides_an_answer(ids):
     honest = [run(line) for line in QUESTIONS]
     assert [status for status, _out, _err in honest] == [0] * len(QUESTIONS)
@@ -172,8 +169,7 @@ def test_no_table_of_a_copy_but_its_rows_decides_an_answer(ids):
     assert [run(line) for line in QUESTIONS] == honest
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_copy_without_its_order_of_arrival_still_has_every_record(ids):
     honest = {match["id"] for match in ask("find since:2000")["hits"]} - {ids.void}
     with closing(open_lmdb(Path("copy/store"))) as storage, storage.write() as txn:
@@ -183,8 +179,7 @@ def test_copy_without_its_order_of_arrival_still_has_every_record(ids):
 
 
 @pytest.mark.parametrize("is_deleted", [False, True])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_altered_entry_is_refused_and_a_missing_one_is_announced(ids, is_deleted):
     assert "incomplete" not in run("find Denov")[2]
     with closing(open_lmdb(Path("copy/store"))) as storage, storage.write() as txn:
@@ -198,8 +193,7 @@ def test_altered_entry_is_refused_and_a_missing_one_is_announced(ids, is_deleted
     assert audit()["answers"] is None
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_source_of_another_network_is_refused(ids, tmp_path):
     town = Town()
     for agency in ("mia", "scc"):
@@ -211,8 +205,7 @@ def test_source_of_another_network_is_refused(ids, tmp_path):
         assert "does not belong to the network" in run("stats --charter other", source)[2]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_cache_is_reused_only_for_the_same_source_and_rules(ids, monkeypatch):
     run("stats")
     (first,) = cached_homes()
@@ -227,8 +220,7 @@ def test_cache_is_reused_only_for_the_same_source_and_rules(ids, monkeypatch):
     assert len({first, second, third}) == 3
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_cache_that_another_command_reads_is_not_deleted(ids):
     with derived.open_derived(Path("copy"), Path("charter").read_bytes(), lambda *_: None) as home:
         assert run("stats")[0] == run("stats --charter charter", "ledger.bundle")[0] == 0
@@ -237,8 +229,7 @@ def test_cache_that_another_command_reads_is_not_deleted(ids):
     assert not home.path.exists()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_marked_records_need_a_purpose_which_is_logged_beside_the_cache(ids):
     assert run(f"show {ids.vehicle}")[0] == 2
     assert PLATE in run(f"show {ids.vehicle} --why 'audit 7'")[1]
@@ -257,8 +248,7 @@ def test_marked_records_need_a_purpose_which_is_logged_beside_the_cache(ids):
 # -- audit --answers ----------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_digest_is_the_same_for_the_same_facts_at_any_time(ids, monkeypatch):
     reports = [audit(source) for source in ("copy", "ledger.bundle")]
     assert [(report["verdict"], report["index"]) for report in reports] == [("sound", "agrees"), ("sound", "none")]
@@ -269,8 +259,7 @@ def test_digest_is_the_same_for_the_same_facts_at_any_time(ids, monkeypatch):
     assert not content_of("cache")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_plain_audit_says_that_it_did_not_check_an_index(ids):
     before = content_of("copy")
     assert "not checked; to check it, add --answers" in run("audit copy --charter charter")[1]
@@ -279,8 +268,7 @@ def test_plain_audit_says_that_it_did_not_check_an_index(ids):
     assert content_of("copy") == before
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_each_record_that_differs_is_named(ids):
     edit_index("UPDATE items SET mass_g = 1", f"UPDATE docs SET marked_ms = 0 WHERE record = x'{ids.vehicle}'")
     report = audit()
@@ -292,8 +280,7 @@ def test_each_record_that_differs_is_named(ids):
     assert ids.seizure[:12] in out
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(
     "sql",
     [
@@ -311,8 +298,7 @@ def test_edited_index_is_reported(ids, sql):
     assert {fault["kind"] for fault in audit()["faults"]} == {"answers"}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_cursor_that_was_set_back_changes_no_answer_and_hides_no_edit(ids):
     edit_index("UPDATE state SET value = 1 WHERE name = 'cursor'")
     assert audit()["index"] == "agrees"  # catching up skips what is indexed already
@@ -342,8 +328,7 @@ def list_edits(db):
             yield table, f"UPDATE {table} SET {name} = {other[kind].format(name)}"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_change_to_any_table_of_an_index_is_found(ids):
     with closing(sqlite3.connect("copy/search.db")) as db:
         edits = [*list_edits(db), *((name, f"DELETE FROM {name}") for name in ("spots", "current_words"))]

@@ -74,8 +74,7 @@ def day(item: dict[str, Any]) -> str:
     return datetime.fromtimestamp(item["time_ms"] / 1000, UTC).strftime("%Y-%m-%d")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_clock_that_was_wrong_once_does_not_stay_wrong(machine: Machine) -> None:
     machine.days = 400
     status, _, err = machine.run("add", "case", "title=ahead", by=0)
@@ -95,8 +94,7 @@ def test_clock_that_was_wrong_once_does_not_stay_wrong(machine: Machine) -> None
     assert "its log dates it" in machine.run("show", hit["id"])[1]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_clock_before_what_others_wrote_signs_nothing(machine: Machine) -> None:
     machine.days = -20
     status, _, err = machine.run("add", "case", "title=behind", by=2)
@@ -105,8 +103,7 @@ def test_clock_before_what_others_wrote_signs_nothing(machine: Machine) -> None:
     assert machine.run("find", "behind")[0] == 9  # nothing, and the clock is wrong
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_running_node_waits_for_its_clock_and_says_so(machine: Machine) -> None:
     machine.days = 800
     for by in (0, 1):  # by now the time of this test's node is far behind that of both agencies
@@ -115,7 +112,7 @@ def test_running_node_waits_for_its_clock_and_says_so(machine: Machine) -> None:
     machine.days = 0
     [node] = machine.cluster.nodes
     node.start()
-    until(lambda: node.home.socket_path.exists() and machine.run("status")[0] == 0, 60, "the node serves")
+    until(lambda: node.home.socket_path.exists() and machine.run("status")[0] == 0, "the node serves")
     clock = node.status()["clock"]
     assert isinstance(clock, dict)
     assert clock["waits"] is True
@@ -123,8 +120,7 @@ def test_running_node_waits_for_its_clock_and_says_so(machine: Machine) -> None:
     assert all(entry["author"]["rank"] != "node" for entry in machine.json("log", "--limit", "20")["entries"])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_receipts_of_a_node_whose_log_is_ahead_are_of_today(machine: Machine) -> None:
     [node] = machine.cluster.nodes
     machine.json("rfi", "new", "--to", "unit-0", "--urgency", "urgent", "Who?", by=1)
@@ -136,12 +132,12 @@ def test_receipts_of_a_node_whose_log_is_ahead_are_of_today(machine: Machine) ->
         [log_state] = ledger.commit([(run,)]).logs
         Mark.open(node.home.mark_path, node.key.public).adopt(1, log_state.id)
     node.start()
-    until(lambda: node.home.socket_path.exists() and machine.run("status")[0] == 0, 60, "the node serves")
+    until(lambda: node.home.socket_path.exists() and machine.run("status")[0] == 0, "the node serves")
 
     def requests() -> Any:
         return node.ask("requests", due=True)
 
-    until(lambda: any(row["units"][0]["state"] == "open" for row in requests()["rows"]), 60, "it has a receipt")
+    until(lambda: any(row["units"][0]["state"] == "open" for row in requests()["rows"]), "it has a receipt")
     answer = requests()
     left_ms = answer["rows"][0]["due_ms"] - answer["now_ms"]
     assert 7 * 3_600_000 < left_ms <= 8 * 3_600_000

@@ -36,7 +36,7 @@ def marked(office: Office) -> str:
     """The id of a marked record that both nodes hold."""
     found = office.write(0, *SEIZURE, f"place={SECRET_PLACE}", "handling.tlp=AMBER", by=0)
     office.write(0, *SEIZURE, "place=Open road", by=0)
-    until(office.cluster.converged, 20, "both hold it")
+    until(office.cluster.converged, "both hold it")
     return found
 
 
@@ -54,8 +54,8 @@ def readings(office: Office, at: int, about: str = "") -> list[dict[str, Any]]:
         rows[:] = found["rows"]
         return status != NOT_ALL
 
-    until(lambda: not answer()[1]["pending"], 20, "the journal is empty")
-    until(load_all_rows, 20, "the index has all")
+    until(lambda: not answer()[1]["pending"], "the journal is empty")
+    until(load_all_rows, "the index has all")
     return rows
 
 
@@ -67,8 +67,7 @@ MANY = [
 ]  # fmt: skip
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("words", ONE)
 def test_one_marked_record_is_not_shown_without_a_purpose(office: Office, marked: str, words: tuple[str, ...]) -> None:
     before = len(readings(office, 0, marked))
@@ -79,8 +78,7 @@ def test_one_marked_record_is_not_shown_without_a_purpose(office: Office, marked
     assert len(readings(office, 0, marked)) == before
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_lists_show_that_a_marked_record_is_there_and_not_what_it_says(office: Office, marked: str) -> None:
     before = len(readings(office, 0, marked))
     for words in MANY:
@@ -96,8 +94,7 @@ def test_lists_show_that_a_marked_record_is_there_and_not_what_it_says(office: O
 @pytest.mark.parametrize("words", [
     ("show", "ID"), ("history", "ID", "--json"), ("find", "type:seizure"), ("log", "--limit", "50"),
 ])  # fmt: skip
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_with_a_purpose_it_is_shown_and_one_entry_says_who_read_it_and_why(
     office: Office, marked: str, words: tuple[str, ...], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -117,8 +114,7 @@ def test_with_a_purpose_it_is_shown_and_one_entry_says_who_read_it_and_why(
         assert [record["id"] for record in rows[0]["records"]] == [marked]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_search_by_hidden_words_is_one_reading_whatever_it_finds(office: Office, marked: str) -> None:
     before = len(readings(office, 0))
     assert SECRET_PLACE in office.ok(0, "find", "hidden", "--why", "case 8", by=2)
@@ -130,23 +126,21 @@ def test_a_search_by_hidden_words_is_one_reading_whatever_it_finds(office: Offic
     assert "searched, and found nothing" in office.ok(0, "consultations")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_purpose_may_stand_in_the_environment_and_other_nodes_hear_of_the_reading(
     office: Office, marked: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     set_agreed_purpose(monkeypatch, "patrol 3")
     assert SECRET_PLACE in office.ok(0, "show", marked)
-    until(office.cluster.converged, 20, "both hold it")
-    until(lambda: "patrol 3" in [row["why"] for row in readings(office, 1, marked)], 20, "it is written, and comes")
+    until(office.cluster.converged, "both hold it")
+    until(lambda: "patrol 3" in [row["why"] for row in readings(office, 1, marked)], "it is written, and comes")
     shown = office.ok(1, "consultations", marked[:8])
     assert "patrol 3" in shown
     assert "mia/node-0" in shown
     assert office.run(1, "consultations", "officer 3")[0] == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_words_and_figures_of_marked_records_are_told_for_a_purpose_only(office: Office, marked: str) -> None:
     before = len(readings(office, 0, marked))
     status, out, err = office.run(0, "find", "hidden", "--format", "ids")
@@ -160,8 +154,7 @@ def test_words_and_figures_of_marked_records_are_told_for_a_purpose_only(office:
     assert [row["why"] for row in rows[: len(rows) - before]] == ["only ids", "yearly"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_watch_tells_what_comes_and_no_word_of_what_is_marked(office: Office, marked: str) -> None:
     with open_node(office.nodes[0].home) as node:
         watched = node.follow("watch", words="yard")
@@ -177,8 +170,7 @@ def test_watch_tells_what_comes_and_no_word_of_what_is_marked(office: Office, ma
             assert seen in plain
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_record_marked_later_is_marked_and_one_marked_no_longer_is_not(office: Office) -> None:
     record = office.write(0, *SEIZURE, "place=Later", by=0)
     assert "Later" in office.ok(0, "show", record)
@@ -189,8 +181,7 @@ def test_record_marked_later_is_marked_and_one_marked_no_longer_is_not(office: O
     assert "Later" in office.ok(0, "show", record)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_table_leaves_content_out_until_a_purpose_is_given(office: Office, marked: str, tmp_path: Path) -> None:
     for form in ("csv", "jsonl", "geojson"):
         office.run(0, "export", tmp_path / form, "type:seizure", "--format", form)
@@ -205,8 +196,7 @@ def test_table_leaves_content_out_until_a_purpose_is_given(office: Office, marke
     assert (len(rows), rows[0]["command"], rows[0]["why"]) == (before + 1, "export", "for the court")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_page_leaves_content_out_until_a_purpose_is_given(office: Office, marked: str, tmp_path: Path) -> None:
     office.ok(0, "report", "type:seizure", "-o", tmp_path / "page.html", "--allow=without-marked")
     page = (tmp_path / "page.html").read_text()
@@ -217,8 +207,7 @@ def test_page_leaves_content_out_until_a_purpose_is_given(office: Office, marked
     assert readings(office, 0, marked)[0]["command"] == "report"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_boards_leave_content_out_until_a_purpose_is_given(office: Office) -> None:
     office.ok(0, "rfi", "new", "--to", "unit-1", "Who owns the yard?", "--key", office.keys[0], by=0)
     question = office.write(0, "add", "rfi", "to=unit-1", "urgency=normal", "question=Who is the secret source?",
@@ -230,21 +219,19 @@ def test_boards_leave_content_out_until_a_purpose_is_given(office: Office) -> No
     assert readings(office, 0, question)[0]["command"] == "rfi list"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_sender_hears_that_a_marked_request_was_read_with_a_signature(office: Office) -> None:
     question = office.write(0, "add", "rfi", "to=unit-1", "urgency=normal", "question=Who", "handling.tlp=AMBER", by=0)
-    until(office.cluster.converged, 20, "both hold it")
+    until(office.cluster.converged, "both hold it")
     office.ok(1, "show", question, "--why", "duty", by=1)
 
     def steps() -> list[str]:
         return [step["type"] for step in office.json(0, "show", question, "--why", "duty")["steps"]]
 
-    until(lambda: "read" in steps(), 20, "the sender sees that it was read")
+    until(lambda: "read" in steps(), "the sender sees that it was read")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_what_a_stolen_key_signed_is_told_without_the_content_of_marked_records(office: Office, marked: str) -> None:
     for words in (("stolen", "officer 0"), ("stolen", "officer 0", "--json")):
         out = office.ok(0, *words)
@@ -254,8 +241,7 @@ def test_what_a_stolen_key_signed_is_told_without_the_content_of_marked_records(
     assert readings(office, 0, marked)[0]["command"] == "stolen"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_editor_shows_a_marked_record_for_a_purpose_only(
     office: Office, marked: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -267,8 +253,7 @@ def test_editor_shows_a_marked_record_for_a_purpose_only(
     assert (len(rows), rows[0]["command"]) == (before + 1, "fix")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_words_that_cannot_be_written_down_are_refused_and_nothing_is_shown(office: Office, marked: str) -> None:
     for why in ("x" * 2001, "a\u202eb"):
         status, out, err = office.run(0, "show", marked, "--why", why)
@@ -276,8 +261,7 @@ def test_words_that_cannot_be_written_down_are_refused_and_nothing_is_shown(offi
         assert "purpose" in err
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_each_reading_is_one_entry_though_the_node_is_killed_at_once(office: Office, marked: str) -> None:
     node = office.nodes[0]
     for number in range(4):
@@ -295,8 +279,7 @@ def test_each_reading_is_one_entry_though_the_node_is_killed_at_once(office: Off
     assert not node.home.journal_path.exists()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_many_records_read_at_once_are_named_500_an_entry(office: Office, tmp_path: Path) -> None:
     lines = tmp_path / "many.jsonl"
     fields = {"seized_at": "2026-03-14T22:40:00+05:00", "region": "UZ-QA", "items": [], "handling": {"codes": ["H0"]}}
@@ -310,8 +293,7 @@ def test_many_records_read_at_once_are_named_500_an_entry(office: Office, tmp_pa
     assert sorted(len(row["records"]) for row in rows) == [1, 500]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_entries_are_what_the_list_says(office: Office, marked: str) -> None:
     rows = readings(office, 0, marked)
     office.nodes[0].stop()

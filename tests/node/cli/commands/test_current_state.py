@@ -89,8 +89,7 @@ def reports(office: Office) -> tuple[str, str, str]:
     return *add_joint_seizure(office, "Olotpost"), retracted
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("format_", FORMATS)
 def test_every_format_lets_its_reader_count_as_stats_does(
     office: Office, reports: tuple[str, str, str], format_: str, tmp_path: Path
@@ -115,8 +114,7 @@ def test_every_format_lets_its_reader_count_as_stats_does(
         assert [(row["id"], row["record_state"]) for row in rows] == [(retracted, "retracted")]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("format_", ["csv", "jsonl", "geojson", "xlsx", "excel"])
 def test_an_export_comes_back_as_known_and_elsewhere_as_the_rows_that_count(
     office: Office, stranger: Office, reports: object, format_: str, tmp_path: Path
@@ -129,16 +127,14 @@ def test_an_export_comes_back_as_known_and_elsewhere_as_the_rows_that_count(
     assert (elsewhere["refused"], total_grams(stranger, "Olotpost")) == (1, 50_000)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_map_says_how_many_records_have_no_position(office: Office, reports: object, tmp_path: Path) -> None:
     _status, _out, err = office.run(0, "export", tmp_path / "map", "Kogon", "--format", "geojson")
     assert "1 record without a position" in err
     assert json.loads((tmp_path / "map").read_text())["left_out"] == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_second_report_is_labelled_and_is_not_known_twice(office: Office, reports: tuple[str, str, str]) -> None:
     assert f"[counted as {reports[0][:7]}]" in office.ok(0, "find", "Olotpost")
     assert f"counted as {reports[0][:7]}" in office.ok(0, "show", reports[1])
@@ -148,8 +144,7 @@ def test_a_second_report_is_labelled_and_is_not_known_twice(office: Office, repo
     assert "also known: 1 seizure" in office.run(0, "add", "vehicle", "plate=80K515KA", by=MIA)[2]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("readers", [AT_THE_NODE, ONLY_FOR_ME], ids=["node", "officer"])
 def test_sealed_records_are_counted_or_included(office: Office, readers: tuple[str, ...], tmp_path: Path) -> None:
     place, path = f"Sealedpost{len(readers[1])}", tmp_path / "table"
@@ -170,8 +165,7 @@ def test_sealed_records_are_counted_or_included(office: Office, readers: tuple[s
     assert sum(Decimal(line["Quantity Seized"]) for line in lines) == total_grams(office, place, by=MIA) == 50_008
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_account_of_the_group_exports_what_the_nodes_own_account_does(
     office: Office, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -205,8 +199,7 @@ def test_account_of_the_group_exports_what_the_nodes_own_account_does(
     assert count_readings() > readings
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("readers", [AT_THE_NODE, ONLY_FOR_ME], ids=["node", "officer"])
 @pytest.mark.parametrize("chain", ["spp", "pss", "sps", "spps"])
 def test_retracted_reports_still_join_plain_and_sealed_ones(
@@ -228,8 +221,7 @@ def test_retracted_reports_still_join_plain_and_sealed_ones(
     assert counted["sealed"] == (chain[0] == chain[-1] == "s")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_i2_has_one_entity_for_each_person_and_no_loose_link(office: Office, tmp_path: Path) -> None:
     person = office.write(0, "add", "person", "names[]=Турдиев Олим", "narrative=itwo", by=MIA)
     office.write(0, "add", "vehicle", "plate=01A777BC", "owner=Olim Turdiyev", "make=itwo", by=MIA)
@@ -245,8 +237,7 @@ def test_i2_has_one_entity_for_each_person_and_no_loose_link(office: Office, tmp
     assert rows[0]["Entity 2 identity"] == rows[1]["Entity 1 identity"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_workbook_that_does_not_fit_leaves_nothing_on_the_disk(office: Office, small: Path) -> None:  # noqa: F811
     office.write(0, "add", "person", "names[]=Secretov Ali", by=MIA)
     free = os.statvfs(small)
@@ -257,8 +248,7 @@ def test_a_workbook_that_does_not_fit_leaves_nothing_on_the_disk(office: Office,
     assert [path.name for path in small.iterdir()] == ["filler"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_no_undoes_only_the_yes_of_its_own_agency_wherever_that_stands(office: Office) -> None:
     counted, second = add_joint_seizure(office, "Samepost")  # both links stand in the second report
     office.ok(0, "same", counted, second, "--no", by=SCC)
@@ -270,8 +260,7 @@ def test_no_undoes_only_the_yes_of_its_own_agency_wherever_that_stands(office: O
     assert total_grams(office, "Samepost") == 100_000
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("readers", [AT_THE_NODE, ONLY_FOR_ME], ids=["node", "officer"])
 def test_no_search_finds_sealed_words_about_a_marked_record_without_a_purpose(
     office: Office, readers: tuple[str, ...]
@@ -302,8 +291,7 @@ def watch(office: Office, words: str, rows: list[Any]) -> None:
     os.close(reading)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_watch_reports_what_becomes_of_its_matches(office: Office) -> None:
     chiefs, rows = certify_chiefs(office), list[Any]()
 
@@ -314,11 +302,11 @@ def test_watch_reports_what_becomes_of_its_matches(office: Office) -> None:
         return office.write(0, "add", "vehicle", "plate=01A111AA", "make=Watched", *more, by=MIA)
 
     def expect(records: list[str], count: int) -> None:
-        until(lambda: all(len(lines_about(record)) >= count for record in records), 30, f"line {count} of each")
+        until(lambda: all(len(lines_about(record)) >= count for record in records), f"line {count} of each")
 
     watcher = Thread(target=watch, args=(office, "Watched", rows), daemon=True)
     watcher.start()
-    until(lambda: bool(add_car() and rows), 60, "the watch has started")
+    until(lambda: bool(add_car() and rows), "the watch has started")
     cars = [add_car(*readers) for readers in ((), AT_THE_NODE, ONLY_FOR_ME)]
     expect(cars, 1)
     for count, change in enumerate((("fix", "make=Other"), ("retract", "wrong car"), ("retract", "--undo")), 2):

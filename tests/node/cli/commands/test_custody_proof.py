@@ -13,8 +13,7 @@ from tests.support.raw_writing import attest_everywhere
 from tests.support.sealed_town import Town, town  # noqa: F401  the fixture
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_proof_of_an_exhibit_shows_each_handover_and_what_differs(town: Town) -> None:  # noqa: F811
     exhibit = town.json("add evidence exhibit_no=1 object=bag seal_no=A1 net_mass_g=100 --yes", "Karimov")["ids"][0]
     town.ok(f"evidence give {exhibit} --to scc-hq --seal A1 --mass 100", "Karimov")
@@ -36,8 +35,7 @@ def test_proof_of_an_exhibit_shows_each_handover_and_what_differs(town: Town) ->
     assert "Chain of custody" not in Path("other.html").read_text()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_every_output_says_that_a_field_was_removed(town: Town) -> None:  # noqa: F811
     vehicle = town.json("add vehicle plate=01A777BC make=DAF --yes", "Karimov")["ids"][0]
     town.ok(f"fix {vehicle} --unset make", "Karimov")
@@ -88,8 +86,7 @@ def test_only_what_is_attested_is_proven(town: Town, capsys: pytest.CaptureFixtu
     assert ("object: flour" in printed, "not attested" in printed.lower()) == (True, False)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("readers", ["", "--to mia --to scc"], ids=["plain", "sealed"])
 def test_void_signature_is_named_wherever_it_is_left_out(town: Town, readers: str) -> None:  # noqa: F811
     fields = "exhibit_no=1 object=bag seal_no=A1 net_mass_g=100"

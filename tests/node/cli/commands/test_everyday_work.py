@@ -40,8 +40,7 @@ def office(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Office]:
 # -- types --------------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_types_are_listed_and_a_type_shows_its_fields_and_codes(office: Office) -> None:
     listed = office.ok(0, "types")
     assert all(name in listed for name in type_names())
@@ -54,8 +53,7 @@ def test_types_are_listed_and_a_type_shows_its_fields_and_codes(office: Office) 
 
 
 @pytest.mark.parametrize("name", type_names())
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_example_of_each_type_works_when_pasted(office: Office, name: str) -> None:
     line = next(line for line in office.ok(0, "types", name).splitlines() if line.startswith("  hamkor add "))
     words = shlex.split(line.replace("=imt-1", "=unit-0").replace("=imt-3", "=unit-1"))  # the units of this network
@@ -63,8 +61,7 @@ def test_example_of_each_type_works_when_pasted(office: Office, name: str) -> No
     assert (shown["type"], shown["status"]) == (name, "ok")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_all_that_is_wrong_is_named_at_once_with_what_is_allowed(office: Office) -> None:
     status, out, err = office.run(
         0, "add", "seizure", "seized_at=soon", "items[0].form=powdr", "regio=UZ-SU", "vehicles[0]=?", by=0
@@ -77,8 +74,7 @@ def test_all_that_is_wrong_is_named_at_once_with_what_is_allowed(office: Office)
         assert told in err, told
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_what_a_person_types_is_fitted_to_the_type(office: Office) -> None:
     record = office.write(
         0, "add", "seizure", "seized_at=2026-03-14 22:40", "region=Surxondaryo", "items[0].substance=героин",
@@ -98,8 +94,7 @@ def test_what_a_person_types_is_fitted_to_the_type(office: Office) -> None:
 # -- records that merge -------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_two_teams_amend_one_field_apart_and_settle_it_on_one_node(office: Office) -> None:
     record = office.write(0, *SEIZURE, "place=Sariosiyo posti", by=0)
     office.both(record)
@@ -126,8 +121,7 @@ def test_two_teams_amend_one_field_apart_and_settle_it_on_one_node(office: Offic
     assert history.count("→ Sariosiyo, 2-yo‘lak") == 2  # once more where it was settled
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_another_agencys_amendment_is_a_proposal_until_it_is_accepted(office: Office) -> None:
     record = office.write(0, *SEIZURE, "concealment=baki", by=0)
     office.both(record)
@@ -148,8 +142,7 @@ def test_another_agencys_amendment_is_a_proposal_until_it_is_accepted(office: Of
     assert "this is a proposal" in office.run(1, "fix", record, "place=x", by=1)[2]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_comment_tag_link_and_retract(office: Office) -> None:
     record = office.write(0, *SEIZURE, by=0)
     case = office.write(0, "add", "case", "title=Ko‘prik", by=0)
@@ -173,8 +166,7 @@ def test_comment_tag_link_and_retract(office: Office) -> None:
     assert office.json(0, "show", record)["links"] == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_long_record_is_written_and_amended_in_an_editor(
     office: Office, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -216,8 +208,7 @@ def test_long_record_is_written_and_amended_in_an_editor(
     assert not kept.exists()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_field_is_unset_and_nested_fields_are_changed_in_place(office: Office) -> None:
     record = office.write(0, *SEIZURE, "place=Denov", by=0)
     office.ok(0, "fix", record, "--unset", "place", "items[1].substance=opium", "items[1].form=plant",
@@ -232,8 +223,7 @@ def test_field_is_unset_and_nested_fields_are_changed_in_place(office: Office) -
 # -- files --------------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_file_is_fetched_only_when_asked_resumed_after_a_cut_and_verified(office: Office, tmp_path: Path) -> None:
     record = office.write(0, "add", "case", "title=Foto", by=0)
     content = b"".join(index.to_bytes(4, "big") * 256 for index in range(2300)) + b"end"  # nine chunks of 256 KiB
@@ -261,8 +251,7 @@ def test_file_is_fetched_only_when_asked_resumed_after_a_cut_and_verified(office
     assert (out / "foto.jpg").read_bytes() == content
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_files_of_one_name_and_unsafe_ones_all_come_and_one_that_cannot_be_written_ends_nothing(
     office: Office, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -292,15 +281,14 @@ def test_files_of_one_name_and_unsafe_ones_all_come_and_one_that_cannot_be_writt
     assert "there is no folder" in office.run(1, "fetch", record, "-o", tmp_path / "none")[2]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_small_files_come_by_themselves_where_the_settings_say_so(office: Office, tmp_path: Path) -> None:
     node = office.nodes[1]
     assert node.stop() == 0
     settings = node.home.path / "hamkor.toml"
     settings.write_text(settings.read_text().replace("fetch_kib_max = 0", "fetch_kib_max = 100"))
     office.cluster.start([node], linked=False)
-    until(lambda: all(other.status()["peers"] == 1 for other in office.nodes), 30, "together again")
+    until(lambda: all(other.status()["peers"] == 1 for other in office.nodes), "together again")
     record = office.write(0, "add", "case", "title=Siyosat", by=0)
     for name, size in (("small.txt", 50_000), ("large.txt", 200_000)):
         (tmp_path / name).write_bytes(name.encode() * (size // 9))
@@ -310,12 +298,11 @@ def test_small_files_come_by_themselves_where_the_settings_say_so(office: Office
         files = office.json(1, "show", record)["files"]
         return {item["name"] for item in files if item["here"]} == {"small.txt"}
 
-    until(come, 20, "the small file comes by itself")
+    until(come, "the small file comes by itself")
     assert "large.txt (199998 B, not fetched)" in office.ok(1, "show", record)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_file_that_is_too_large_or_not_there_is_refused(office: Office, tmp_path: Path) -> None:
     record = office.write(0, "add", "case", "title=Katta", by=0)
     with (tmp_path / "big").open("wb") as file:
@@ -327,8 +314,7 @@ def test_file_that_is_too_large_or_not_there_is_refused(office: Office, tmp_path
 # -- workflows ----------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_readdressed_request_gets_its_receipt_and_deadline(office: Office) -> None:
     request = office.write(0, "rfi", "new", "--to", "unit-0", "--urgency", "urgent", "Whose", "plate?", by=0)
     later = office.write(0, "rfi", "new", "--to", "unit-1", "Anything", "else?", by=0)
@@ -337,18 +323,17 @@ def test_readdressed_request_gets_its_receipt_and_deadline(office: Office) -> No
         (unit,) = next(row for row in office.json(0, "rfi", "list")["rows"] if row["id"] == record)["units"]
         return unit["unit"] == "unit-1" and unit["due_ms"] is not None
 
-    until(lambda: has_deadline(later), 20, "node-1 has looked at both")
+    until(lambda: has_deadline(later), "node-1 has looked at both")
     office.both(office.write(0, "fix", request, "to=unit-1", by=0))
-    until(lambda: has_deadline(request), 20, "node-1 says that it has the corrected one")
+    until(lambda: has_deadline(request), "node-1 says that it has the corrected one")
     for record in (request, later):
         office.both(office.write(0, "retract", record, "done", by=0))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_request_runs_on_its_clock_from_receipt_to_answer(office: Office) -> None:
     request = office.write(0, "rfi", "new", "--to", "unit-1", "--urgency", "urgent", "Whose", "truck?", by=0)
-    until(lambda: re.search("left.*Whose truck", office.ok(0, "rfi", "due")), 20, "node-1 says that it has it")
+    until(lambda: re.search("left.*Whose truck", office.ok(0, "rfi", "due")), "node-1 says that it has it")
     line = next(line for line in office.ok(0, "rfi", "due").splitlines() if "Whose truck?" in line)
     assert "7 h 59 min left" in line
     office.both(office.write(1, "rfi", "ack", request, by=1))
@@ -365,8 +350,7 @@ def test_request_runs_on_its_clock_from_receipt_to_answer(office: Office) -> Non
     assert request in office.ok(0, "find", "status:replied", "--format", "ids")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_overdue_request_is_named_and_a_refusal_closes_it(office: Office) -> None:
     request = office.write(0, "rfi", "new", "--to", "unit-1", "--due", "2026-01-01 10:00", "Late?", by=0)
     office.both(request)
@@ -376,8 +360,7 @@ def test_overdue_request_is_named_and_a_refusal_closes_it(office: Office) -> Non
     assert request not in office.run(0, "find", "status:overdue", "--format", "ids")[1]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_alert_shows_how_far_it_has_come(office: Office) -> None:
     alert = office.write(0, "alert", "send", "--to", "unit-1", "--target", "01B204CA", "Stop", "it", by=0)
 
@@ -386,10 +369,10 @@ def test_alert_shows_how_far_it_has_come(office: Office) -> None:
         found: dict[str, Any] = next(row for row in rows if row["id"] == alert)["units"][0]
         return found
 
-    until(lambda: unit()["delivered_ms"] is not None, 20, "delivered")
+    until(lambda: unit()["delivered_ms"] is not None, "delivered")
     assert unit()["read_ms"] is None
     office.ok(1, "show", alert)
-    until(lambda: unit()["read_ms"] is not None, 20, "read")
+    until(lambda: unit()["read_ms"] is not None, "read")
     assert unit()["acknowledged_ms"] is None
     office.both(office.write(1, "alert", "ack", alert, by=1))
     assert unit()["acknowledged_ms"] is not None
@@ -401,8 +384,7 @@ def test_alert_shows_how_far_it_has_come(office: Office) -> None:
     assert office.ok(0, "show", alert).startswith("REPLACED ")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_procedure_names_who_has_not_acknowledged_it(office: Office) -> None:
     procedure = office.write(
         0,
@@ -426,8 +408,7 @@ def test_procedure_names_who_has_not_acknowledged_it(office: Office) -> None:
     assert [item["name"] for item in row["missing"]] == ["officer 3"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_exhibit_is_pending_until_taken_and_a_mass_difference_shows(office: Office) -> None:
     exhibit = office.write(0, "add", "evidence", "exhibit_no=E-1", "object=24 paket", "net_mass_g=24350", by=0)
     office.both(
@@ -438,7 +419,7 @@ def test_exhibit_is_pending_until_taken_and_a_mass_difference_shows(office: Offi
     status, _, err = office.run(1, "evidence", "take", exhibit, "--seal", "A 2", "--mass", "24348.5", by=1)
     assert status == 0
     assert "1.5 g LESS" in err
-    until(lambda: "the seal differs" in office.ok(0, "evidence", "list"), 20, "taken")
+    until(lambda: "the seal differs" in office.ok(0, "evidence", "list"), "taken")
     shown = office.ok(0, "evidence", "list")
     assert "1.5 g LESS" in shown
     assert "officer 0" in shown
@@ -446,14 +427,13 @@ def test_exhibit_is_pending_until_taken_and_a_mass_difference_shows(office: Offi
     assert "no handover is pending" in office.run(1, "evidence", "take", exhibit, "--seal", "A", "--mass", "1", by=1)[2]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_operations_that_meet_are_told_to_both_and_absence_is_unknown_while_a_node_is_not_heard(office: Office) -> None:
     window = ("--from", "2036-03-14 22:00", "--to", "2036-03-15 06:00", "--radius", "2000")
     status, _, err = office.run(0, "op", "add", "--kind", "search", "--at", "38.4147,67.9589", *window, by=0)
     assert status == 0
     assert "no known operation overlaps another; every node is heard from" in err
-    until(lambda: office.run(1, "op", "list")[0] == 0, 20, "the operation is known to both")
+    until(lambda: office.run(1, "op", "list")[0] == 0, "the operation is known to both")
     with office.apart():
         err = office.run(1, "op", "list")[2]
         assert "UNKNOWN whether other operations overlap these" in err
@@ -474,8 +454,7 @@ def test_operations_that_meet_are_told_to_both_and_absence_is_unknown_while_a_no
     assert "LATITUDE,LONGITUDE" in office.run(0, "op", "add", "--kind", "search", "--at", "x", *window, by=0)[2]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_joint_seizure_is_counted_once_when_both_agencies_have_said_so(office: Office) -> None:
     words = ("add", "seizure", "seized_at=2011-05-05 10:00", "region=UZ-XO", "items[0].substance=opium",
              "items[0].form=plant", "items[0].amount=7.25", "items[0].unit=kg")  # fmt: skip
@@ -498,8 +477,7 @@ def test_joint_seizure_is_counted_once_when_both_agencies_have_said_so(office: O
     assert "only two seizures" in office.run(0, "same", ours, office.write(0, "add", "case", "title=x", by=0), by=0)[2]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_equipment_rosters_and_situation_reports(office: Office) -> None:
     asset = office.write(0, "asset", "add", "serial=RX-1", "kind=scanner", "holder_unit=unit-0", "condition=good", by=0)
     office.ok(0, "asset", "move", asset, "--unit", "unit-1", "--reason", "chegara", by=0)
@@ -539,8 +517,7 @@ def found(office: Office) -> str:
         "qo'ngirot", "to‘xtat since:2019 until:2019", "by:officer since:2019-06 until:2019-08",
     ],
 )  # fmt: skip
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_record_is_found_by(office: Office, found: str, query: str) -> None:
     assert found in office.ok(0, "find", query.replace("plate:'60 a 123-bc'", 'plate:"60 a 123-bc"'), "--format", "ids")
 
@@ -552,31 +529,27 @@ def test_record_is_found_by(office: Office, found: str, query: str) -> None:
      "until:2019-06-30 shahrisabz", "plate:60A124BC", "phone:907654322", "unit:unit-1 shahrisabz",
      "agency:scc shahrisabz", "type:intel shahrisabz"],
 )  # fmt: skip
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_record_is_not_found_by(office: Office, found: str, query: str) -> None:
     assert found not in office.run(0, "find", query, "--format", "ids")[1]
 
 
 @pytest.mark.parametrize("query", ["near:x", "since:tomorrowish", "plate:?", "phone:abc", "type:", "until:2026-13"])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_query_that_means_nothing_is_misuse_that_says_how(office: Office, query: str) -> None:
     status, _, err = office.run(0, "find", query)
     assert (status, err.count("\n")) == (2, 1)
     assert query.partition(":")[0] in err
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_spelling_that_only_sounds_the_same_is_found_after_the_exact_one(office: Office, found: str) -> None:
     assert found in office.ok(0, "find", "kongirot", "--format", "ids")
     exact = office.write(0, "add", "case", "title=Kongirot", by=0)
     assert office.ok(0, "find", "kongirot", "--format", "ids").split() == [exact, found]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_formats_are_stable(office: Office, found: str) -> None:
     answer = json.loads(office.ok(0, "find", "shahrisabz", "--format", "json"))
     assert answer["format"] == 1
@@ -588,8 +561,7 @@ def test_formats_are_stable(office: Office, found: str) -> None:
     assert "hashish 100 g" in line
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_search_is_saved_used_listed_and_forgotten(office: Office, found: str) -> None:
     office.ok(0, "find", "shahrisabz", "--save", "shahri")
     assert found in office.ok(0, "find", "@shahri", "since:2019 until:2019", "--format", "ids")
@@ -598,8 +570,7 @@ def test_search_is_saved_used_listed_and_forgotten(office: Office, found: str) -
     assert "no saved search @shahri; to look up a user name" in office.run(0, "find", "@shahri")[2]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_watch_prints_new_hits_as_they_arrive(office: Office) -> None:
     command = [
         sys.executable,
@@ -624,8 +595,8 @@ def test_watch_prints_new_hits_as_they_arrive(office: Office) -> None:
             return bool(lines)
 
         try:
-            until(is_seen, 60, "a hit is printed")
-            until(lambda: json.loads(lines[-1])["id"] == written[-1], 20, "the last one is, too")
+            until(is_seen, "a hit is printed")
+            until(lambda: json.loads(lines[-1])["id"] == written[-1], "the last one is, too")
         finally:
             process.terminate()
             process.wait()
@@ -633,8 +604,7 @@ def test_watch_prints_new_hits_as_they_arrive(office: Office) -> None:
     assert [json.loads(line)["id"] for line in lines] == written[-len(lines) :]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_absence_names_who_is_not_heard(office: Office) -> None:
     with office.apart():
         status, out, err = office.run(0, "find", "nosuchwordatall")
@@ -666,8 +636,7 @@ nonsense,Sux,Denov,heroin,10,g
 """
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_table_is_imported_once_with_every_refused_row_named(office: Office, tmp_path: Path) -> None:
     (tmp_path / "map.toml").write_text(MAP)
     (tmp_path / "in.csv").write_text(CSV)
@@ -688,8 +657,7 @@ def test_table_is_imported_once_with_every_refused_row_named(office: Office, tmp
     assert "1 written, 4 were already imported" in office.run(0, *words, by=0)[1]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_rows_that_were_signed_and_not_handed_in_are_not_written_twice(
     office: Office, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -715,8 +683,7 @@ def test_rows_that_were_signed_and_not_handed_in_are_not_written_twice(
     assert row["count"] == 1200
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_import_that_is_killed_goes_on_without_duplicates(office: Office, tmp_path: Path) -> None:
     (tmp_path / "map.toml").write_text(MAP)
     rows = [f"2014-01-{number % 28 + 1:02d} 10:00,Sux,post {number},geroin,{number + 1},g" for number in range(4000)]
@@ -728,7 +695,7 @@ def test_import_that_is_killed_goes_on_without_duplicates(office: Office, tmp_pa
     command = [sys.executable, "-m", "node.cli", "--home", str(office.nodes[1].home.path), *words]
     command += ["--key", str(office.keys[3]), "--passphrase-fd", str(reading)]
     with subprocess.Popen(command, pass_fds=[reading], cwd=ROOT, stdout=subprocess.DEVNULL) as process:
-        until(lambda: office.json(1, "status")["entries"] >= before + BATCH_MAX, 60, "some are written")
+        until(lambda: office.json(1, "status")["entries"] >= before + BATCH_MAX, "some are written")
         process.kill()
     os.close(reading)
     os.close(writing)
@@ -741,8 +708,7 @@ def test_import_that_is_killed_goes_on_without_duplicates(office: Office, tmp_pa
     assert row["mass_g"] == str(4000 * 4001 // 2)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_table_comes_in_without_a_map_once_for_each_agency_and_can_be_taken_back(
     office: Office, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -794,8 +760,7 @@ def test_table_comes_in_without_a_map_once_for_each_agency_and_can_be_taken_back
         ("[options]\nencoding = 'nosuch'\n" + MAP, CSV, "cannot be read as CSV"),
     ],
 )
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_table_or_map_that_is_wrong_is_one_sentence(
     office: Office, tmp_path: Path, map_: str, table: str | None, told: str
 ) -> None:
@@ -810,8 +775,7 @@ def test_table_or_map_that_is_wrong_is_one_sentence(
     assert err.count("\n") == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_records_are_exported_as_csv_json_lines_and_a_map(office: Office, found: str, tmp_path: Path) -> None:
     assert "1 record" in office.ok(0, "export", tmp_path / "a.csv", "shahrisabz", "--format", "csv")
     with (tmp_path / "a.csv").open(newline="") as file:
@@ -839,8 +803,7 @@ def test_records_are_exported_as_csv_json_lines_and_a_map(office: Office, found:
 # -- the index ----------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_index_is_built_anew_and_gives_the_same(office: Office, found: str) -> None:
     before = office.json(0, "find", "type:seizure", "--limit", "1000")["hits"]
     conflicts = office.json(0, "status")["conflicts"]
@@ -852,4 +815,4 @@ def test_index_is_built_anew_and_gives_the_same(office: Office, found: str) -> N
     assert office.json(0, "status")["conflicts"] == conflicts
     assert "the node is stopped" in office.run(0, "find", "nosuchwordatall")[2]
     office.cluster.start([office.nodes[0]], linked=False)
-    until(lambda: all(node.status()["peers"] == 1 for node in office.nodes), 30, "together again")
+    until(lambda: all(node.status()["peers"] == 1 for node in office.nodes), "together again")

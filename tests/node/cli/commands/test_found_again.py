@@ -41,8 +41,7 @@ def test_an_empty_line_of_windows_is_no_passphrase() -> None:
     assert hamkor(FOUND, b"\xef\xbb\xbf\r") == 4
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_failed_founding_can_be_repeated_and_a_finished_one_names_its_key(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -60,8 +59,7 @@ def test_a_failed_founding_can_be_repeated_and_a_finished_one_names_its_key(
     assert hamkor(f"{FOUND} --key mia-2.key") == 0
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_new_node_says_where_it_listens_and_invites_to_where_it_is_now(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -73,8 +71,7 @@ def test_a_new_node_says_where_it_listens_and_invites_to_where_it_is_now(
     assert address.startswith("/ip6/2001:db8::7/tcp/4090/p2p/")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_setup_with_the_root_key_brings_its_own_certificate(capsys: pytest.CaptureFixture[str]) -> None:
     assert hamkor(FOUND) == hamkor("--home hq invite -o invitation") == 0
     assert hamkor(f"--home new setup invitation --key mia.key {NODE} --name hq-2", b"wrong") == 4

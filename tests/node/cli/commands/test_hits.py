@@ -17,7 +17,7 @@ from tests.support.hit_network import HitNetwork
 from tests.support.released import released_program
 from tests.support.sealed_nodes import files_with
 
-pytestmark = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
+pytestmark = [pytest.mark.live, pytest.mark.medium]
 WAIT = ("--wait", 120)
 
 
@@ -134,7 +134,7 @@ def test_the_carrier_sees_the_same_for_a_hit_a_silent_one_and_nothing(net: HitNe
     assert "Karimov wants to watch silently: 40A002AA" in net.run("scc-hq", "Nazarova", "hits")[1]
     assert net.run("scc-hq", "Karimov", "hits", "--agree", silent[:7])[0] == 3
     assert net.run("scc-hq", "Nazarova", "hits", "--agree", silent[:7])[0] == 0
-    until(lambda: is_answered(rows(net, "scc-hq", "Karimov", silent)[0]), 30, "it is asked")
+    until(lambda: is_answered(rows(net, "scc-hq", "Karimov", silent)[0]), "it is asked")
     ask(net, "40A000AA")  # from here on all keys are made
     seen, statuses = [], []
     for plate in ("40A001AA", "40A002AA", "40A003AA"):
@@ -161,7 +161,7 @@ def test_a_list_is_asked_about_and_one_person_in_three_scripts_is_one(net: HitNe
     assert "you cannot approve" in net.run("mia-1", "Umarov", "hits", "--agree", "--yes")[1]
     assert net.run("mia-1", "Aliyev", "hits", "--agree")[0] == 2
     assert net.run("mia-1", "Aliyev", "hits", "--agree", "--yes")[0] == 0
-    until(lambda: "waiting for a second person" not in net.run("mia-1", "Umarov", "hits")[1], 30, "it passes")
+    until(lambda: "waiting for a second person" not in net.run("mia-1", "Umarov", "hits")[1], "it passes")
 
 
 def test_a_holder_that_was_off_answers_later_and_that_is_news(net: HitNetwork) -> None:
@@ -171,7 +171,7 @@ def test_a_holder_that_was_off_answers_later_and_that_is_news(net: HitNetwork) -
         status, said = ask(net, plate, "--wait=3")
         assert (status, "Not all agencies have answered" in said) == (9, True)
     net.start("scc-hq")
-    until(lambda: len(net.json("mia-1", "Tosheva", "news").get("hits", ())) == 2, 30, "the answers", 0.2)
+    until(lambda: len(net.json("mia-1", "Tosheva", "news").get("hits", ())) == 2, "the answers", poll_s=0.2)
     said = net.run("mia-1", "Tosheva", "news")[1]
     assert ("call its desk" in said, "all have answered" in said) == (True, True)
     assert "hits" not in net.json("mia-1", "Tosheva", "news")
@@ -185,10 +185,10 @@ def test_two_who_were_cut_off_both_hear_and_a_round_tells_the_unit(net: HitNetwo
     for name in ("mia-1", "scc-hq"):
         net.nodes[name].ask("links", up=True)
     for at, by in (("mia-1", "Tosheva"), ("scc-hq", "Karimov")):
-        until(lambda: "call its desk" in net.run(at, by, "hits", "60A666AA")[1], 30, "a hit", 0.2)  # noqa: B023
+        until(lambda: "call its desk" in net.run(at, by, "hits", "60A666AA")[1], "a hit", poll_s=0.2)  # noqa: B023
     assert rows(net, "scc-hq", "Karimov", "60A666AA")[0]["askers"] == []
     net.hasten_rounds("scc-hq", "scc", 2000)
-    until(lambda: bool(rows(net, "scc-hq", "Karimov", "60A666AA")[0]["askers"]), 30, "a round", 0.2)
+    until(lambda: bool(rows(net, "scc-hq", "Karimov", "60A666AA")[0]["askers"]), "a round", poll_s=0.2)
     net.hasten_rounds("scc-hq", "scc", 86_400_000)
     assert "«both» (also watches it)" in net.run("scc-hq", "Karimov", "news")[1]
 
@@ -197,7 +197,7 @@ def test_a_target_that_is_dropped_or_erased_is_not_hit(net: HitNetwork) -> None:
     keep(net, "70A001AA")
     assert net.run("scc-hq", "Karimov", "hits", "--drop", "70A001AA")[0] == 0
     (record,) = net.json("scc-hq", "Karimov", "add", "vehicle", "plate=70A002AA", "--to=scc", "--yes", "--hit")["ids"]
-    until(lambda: ask(net, "70A002AA")[0] == 0, 30, "it is kept")
+    until(lambda: ask(net, "70A002AA")[0] == 0, "it is kept")
     target = rows(net, "scc-hq", "Karimov", "70A002AA")[0]["id"]
     (other,) = net.json("scc-hq", "Karimov", "add", "case", "title=x", "--to=scc-post", "--yes")["ids"]
     for by, ids in (("Karimov", (record, other)), ("Nazarova", (record,))):

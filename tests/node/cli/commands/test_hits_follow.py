@@ -18,7 +18,7 @@ from tests.support.cluster import seeded, until
 from tests.support.hit_network import HitNetwork
 from tests.support.released import released_program
 
-pytestmark = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
+pytestmark = [pytest.mark.live, pytest.mark.medium]
 WAIT = ("--wait", 60)
 THREE_NAMES = "Olim Akmalovich Karimov 1985"
 
@@ -198,8 +198,8 @@ def test_a_new_desk_node_is_not_done_until_an_officer_has_given_it_the_keys(net:
     net.start("mia-3")
     net.settle()
     assert net.run("scc-hq", "Nazarova", "hit", "60F100FF", "--why=a stop", "--wait=0")[0] == 9
-    until(lambda: "mia has not finished comparing" in scc(net, "hits", "60F100FF"), 90, "the first answer", 0.5)
+    until(lambda: "mia has not finished comparing" in scc(net, "hits", "60F100FF"), "the first answer", poll_s=0.5)
     assert {"Aliyev", "Umarov"} <= set(node.status()["desk_unopened"]["people"])
     net.run("mia-3", "Umarov", "hits")
-    until(lambda: "call its desk" in scc(net, "hits", "60F100FF"), 90, "the hit", 0.5)
-    until(lambda: node.status()["desk_unopened"] is None, 90, "all keys", 0.5)
+    until(lambda: "call its desk" in scc(net, "hits", "60F100FF"), "the hit", poll_s=0.5)
+    until(lambda: node.status()["desk_unopened"] is None, "all keys", poll_s=0.5)

@@ -62,8 +62,7 @@ def hamkor(home: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.M
     [("alert list", "expired-one", 15), ("rfi due", "question-", 25), ("rfi list", "question-", 25),
      ("evidence list", "packet", 25)],
 )  # fmt: skip
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_only_a_terminal_gets_a_short_list(hamkor: Run, line: str, word: str, count: int) -> None:
     assert hamkor(line, terminal=False).count(word) == hamkor(f"{line} --all").count(word) == count
     assert hamkor(f"{line} --json").count(word) >= count

@@ -67,8 +67,7 @@ def test_the_first_screen_counts_everything_and_builds_few_rows(hamkor: Run, mon
     assert 0 < len(built_rows) < 100  # of 400, although the saved search makes it ask twice
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_news_announces_the_duties_that_it_leaves_out(hamkor: Run) -> None:
     screen = hamkor("news --since 1d")
     assert "oldest-and-due" in screen

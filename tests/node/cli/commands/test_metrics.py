@@ -27,7 +27,7 @@ def office(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Office]:
     try:
         made.start_with_short_pauses(made.nodes[:2])
         made.write(0, "add", "case", "title=Boysun", by=0)
-        until(lambda: made.run(1, "find", "boysun")[0] == 0, 20, "the record arrives")
+        until(lambda: made.run(1, "find", "boysun")[0] == 0, "the record arrives")
         yield made
     finally:
         made.cluster.stop()
@@ -52,10 +52,9 @@ def promtool(*words: object, given: str = "") -> None:
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_metrics_describe_the_node_and_each_peer_and_no_record(office: Office) -> None:
-    until(lambda: "hamkor_clock_error_seconds" in office.ok(0, "metrics"), 20, "the clocks are compared")
+    until(lambda: "hamkor_clock_error_seconds" in office.ok(0, "metrics"), "the clocks are compared")
     text = office.ok(0, "metrics")
     values = samples(text)
     assert (values["up"], values["healthy"], values["connections"]) == (1, 1, 1)
@@ -67,14 +66,12 @@ def test_metrics_describe_the_node_and_each_peer_and_no_record(office: Office) -
     assert not re.search("Boysun|case|officer", text)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_clock_that_is_ahead_of_its_peers_has_a_positive_error(office: Office) -> None:
     assert "\nhamkor_clock_error_seconds 500\n" in with_odd_peers(office)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_stopped_or_broken_node_is_down_and_the_command_still_succeeds(office: Office, tmp_path: Path) -> None:
     file = tmp_path / "hamkor.prom"
     assert office.ok(2, "metrics", "-o", file) == ""
@@ -96,16 +93,14 @@ def test_rules_and_manual_name_only_metrics_that_exist(office: Office, tmp_path:
 
 
 @needs_promtool
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_promtool_accepts_the_metrics(office: Office) -> None:
     for text in (office.ok(0, "metrics"), office.ok(2, "metrics"), with_odd_peers(office)):
         promtool("check", "metrics", given=text)
 
 
 @needs_promtool
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_each_rule_fires_for_its_fault_and_not_for_a_healthy_node(tmp_path: Path) -> None:
     day, now = 86_400, "0+600x160"  # a sample for each evaluation; Prometheus's test clock starts at 0
     healthy = {

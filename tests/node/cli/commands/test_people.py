@@ -43,8 +43,7 @@ def certificate(town: Town, name: str) -> tuple[str, str, list[str]]:
     return row["name"], row["unit"], row["roles"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_certify_changes_only_what_it_names_and_corrects_only_the_mistyped_unit(town: Town) -> None:
     first = write(town, SEIZURE, "Karimov")
     said = town.ok("certify Karimov.card --unit imt-55", "mia")
@@ -64,8 +63,7 @@ def test_certify_changes_only_what_it_names_and_corrects_only_the_mistyped_unit(
     assert town.json(f"show {report}")["fields"]["reporting_unit"] == "imt-5"  # not the unit in the key file
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_agency_hands_on_the_exhibit_of_its_dissolved_unit(town: Town) -> None:
     town.hire("Last", "mia", "imt-7")
     exhibit = write(town, EXHIBIT, "Last")
@@ -102,8 +100,7 @@ def test_node_names_void_records_until_a_colleague_writes_them_again(town: Town)
     assert "is not void" in town.refused(f"add --again {copy}", "Yusupov", "imt-4")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_certify_names_the_key_that_can_bring_the_change_about(town: Town) -> None:
     town.ok(f"certify {town.card('Chief', 'mia', 'mia-hq', more='--role admin')}", "mia")
     assert "the root key of mia" in town.refused("certify Saidov.card --unit imt-5", "Chief")
@@ -118,8 +115,7 @@ def test_certify_names_the_key_that_can_bring_the_change_about(town: Town) -> No
     assert "that is permanent" in town.refused("certify Hired.card --unit imt-4", "mia")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_certify_shows_the_erasure_that_would_lapse_and_what_stays_readable(town: Town) -> None:
     closed, erased = town.report("one"), town.report("two")
     secret = write(town, "add case title=Informant --to Karimov --yes", "Karimov")
@@ -162,8 +158,7 @@ def test_proof_and_audit_keep_the_old_unit(town: Town) -> None:
     assert units_on_the_page() == ["mia-hq", "imt-6"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_team_shows_the_answers_that_it_would_undo(town: Town) -> None:
     question = write(town, "rfi new --to imt-4 --yes 'Whose truck?'", "Karimov")
     town.ok(f"rfi reply {question} nobody", "Aliyev")
@@ -184,8 +179,7 @@ def follow_advice(town: Town, printed: str, *, at: str) -> list[str]:
     return commands
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("situation", ["at the node", "no node", "no node or mark", "node is behind", "old mark"])
 def test_advice_of_rekey_works_and_voids_nothing(town: Town, situation: str) -> None:
     town.ok("certify Karimov.card --unit imt-5", "mia")
@@ -224,8 +218,7 @@ def test_advice_for_a_root_key_works_and_voids_nothing(town: Town, home: str) ->
     assert town.json(f"show {seizure}")["status"] == "ok"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_advice_of_status_restore_and_stolen_works(town: Town) -> None:
     seizure = write(town, SEIZURE, "Saidov")
     Path("mia-hq/node.key.mark").unlink()
@@ -295,8 +288,7 @@ def test_waiting_signer_locks_the_file_that_replaced_the_old_one(
         assert locked == [b"old", b"new"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_readings_shares_targets_and_erasures_keep_the_old_unit(town: Town) -> None:
     def act(name: str) -> list[str]:
         marked, erased = write(town, f"{SEIZURE} handling.tlp=AMBER", "Karimov"), town.report(name)

@@ -34,8 +34,7 @@ def record(network: Network) -> str:  # noqa: F811
     return known
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_proof_is_written_when_enough_agencies_attest_it_and_stands_alone(
     network: Network,  # noqa: F811
     record: str,
@@ -90,8 +89,7 @@ def test_a_proof_is_written_when_enough_agencies_attest_it_and_stands_alone(
     assert [one["agencies"] for one in found["entries"]] == [["mia", "scc"]] * 3
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_reader_shows_one_sealed_record_and_nobody_else_does(network: Network) -> None:  # noqa: F811
     report = ("add", "intel", "report_no=7", "reporting_unit=scc-hq", "source_grade=B", "info_grade=2")
     known = network.write("tosheva", *report, "narrative=Zarafshonlik", "--to", "scc", "--yes")
@@ -117,8 +115,7 @@ def test_a_reader_shows_one_sealed_record_and_nobody_else_does(network: Network)
     assert "decrypted: 2" in network.text("audit", "scc", "--charter", "charter", "--key", "scc/node.key")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_proving_needs_no_stop_of_the_node(network: Network, record: str) -> None:  # noqa: F811
     attest(network.folder, "scc")
     network.pass_on("scc", "mia")
@@ -130,7 +127,7 @@ def test_proving_needs_no_stop_of_the_node(network: Network, record: str) -> Non
     )  # fmt: skip
     try:
         running = network.shell.here
-        until(lambda: '"running": true' in running("--home", "scc", "status", "--json")[1], 40, "the node serves")
+        until(lambda: '"running": true' in running("--home", "scc", "status", "--json")[1], "the node serves")
         found = network.run("--home", "scc", "prove", record, "-o", "proof.html", secret=None)
         assert (found["verdict"], len(found["entries"])) == ("proven", 2)
         step = network.run("--home", "scc", "show", record, secret=None)["steps"][0]["id"]
@@ -142,8 +139,7 @@ def test_proving_needs_no_stop_of_the_node(network: Network, record: str) -> Non
 
 
 @pytest.mark.parametrize("called", [False, True])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_nodes_that_run_attest_a_record_until_it_is_proven(network: Network, called: bool) -> None:  # noqa: F811
     """called: their next checkpoints are an hour away, and `prove` asks for them."""
     daemons = []
@@ -157,9 +153,9 @@ def test_nodes_that_run_attest_a_record_until_it_is_proven(network: Network, cal
         ))  # fmt: skip
     try:
         here = network.shell.here
-        until(lambda: '"running": true' in here("--home", "scc", "status", "--json")[1], 40, "the node serves")
+        until(lambda: '"running": true' in here("--home", "scc", "status", "--json")[1], "the node serves")
         shown = lambda: json.loads(here("--home", "scc", "checkpoint", "show", "--json")[1])  # noqa: E731
-        until(lambda: sum(row["checkpoint"] is not None for row in shown()) == 2, 60, "their first checkpoints")
+        until(lambda: sum(row["checkpoint"] is not None for row in shown()) == 2, "their first checkpoints")
         known = network.write("tosheva", "add", "case", "title=joint work")
         words = ("--home", "scc", "prove", known, "-o", "proof.html")
         if called:
@@ -167,7 +163,7 @@ def test_nodes_that_run_attest_a_record_until_it_is_proven(network: Network, cal
             status, _, told = here(*words, "--wait", "120")
             assert (status, "waiting for nodes of mia, scc to attest it" in told) == (0, True)
         else:
-            until(lambda: here(*words)[0] == 0, 60, "nodes of two agencies attest it")
+            until(lambda: here(*words)[0] == 0, "nodes of two agencies attest it")
     finally:
         for daemon in daemons:
             daemon.terminate()
@@ -188,8 +184,7 @@ def test_a_marked_record_is_proved_for_a_purpose_only(network: Network) -> None:
     assert "for the court" in network.text("--home", "scc", "consultations")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_what_is_wrong_is_said_in_a_sentence_and_by_the_exit_status(network: Network, record: str) -> None:  # noqa: F811
     attest(network.folder, "scc")
     network.run("--home", "scc", "prove", record, "-o", "proof.html", "--partial", secret=None)
@@ -217,8 +212,7 @@ def test_what_is_wrong_is_said_in_a_sentence_and_by_the_exit_status(network: Net
     assert "is a hamkor file; nothing was changed" in error
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("lang", ["en", "uz", "ru"])
 def test_the_page_is_whole_in_each_language_and_runs_nothing(network: Network, record: str, lang: str) -> None:  # noqa: F811
     attest(network.folder, "scc")

@@ -51,8 +51,7 @@ def shell(network: Network, tmp_path: Path) -> Shell:
     return Shell(tmp_path)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_restored_node_has_the_ledger_files_and_settings_and_a_new_key(network: Network, shell: Shell) -> None:
     status, printed, remarks = shell.here("--home", "new", "restore", "copy", "--no-passphrase", "--json")
     assert status == 0, remarks
@@ -152,8 +151,7 @@ def test_fetch_does_not_take_a_damaged_piece_for_present(network: Network) -> No
         chunk.write_bytes(content)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_copy_without_a_file_that_was_never_fetched_is_incomplete_and_says_what_it_lacks(shell: Shell) -> None:
     shutil.rmtree(shell.folder / "copy" / "files")
     shell.ok("--home", "new", "restore", "copy", "--no-passphrase")
@@ -174,8 +172,7 @@ def test_copy_without_a_file_that_was_never_fetched_is_incomplete_and_says_what_
 
 
 @pytest.mark.parametrize("fault", ["none", "garbage", "cut", "index"])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_damaged_list_of_imported_rows_is_no_success(shell: Shell, fault: str) -> None:
     path = shell.folder / "copy" / "imports.db"
     with open_import_notes(path, bytes(32)) as notes:
@@ -276,15 +273,13 @@ def test_addresses_and_group_of_another_machine_are_replaced() -> None:
     assert settings == Settings(("/ip4/0.0.0.0/tcp/443", "/ip4/127.0.0.1/tcp/4090"))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_version_needs_no_node(tmp_path: Path) -> None:
     shell = Shell(tmp_path)
     assert shell.ok("--home", "none", "version") == shell.ok("--version")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_refused_write_keeps_the_warning_and_an_undone_retraction_says_so(network: Network) -> None:
     words = ("--home", "scc", "add", "case", "title=x", "--key", "karimov.key")
     assert "is unencrypted" in network.shell.here(*words, secret="wrong")[2]

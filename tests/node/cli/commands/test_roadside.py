@@ -14,7 +14,7 @@ from node.app.network import delivery as sending
 from node.cli import main
 from node.client import open_node
 from node.client.delivery import await_delivery
-from tests.support.cluster import HANGS_S, until
+from tests.support.cluster import until
 from tests.support.office import Office
 from tests.support.terminal import Terminal
 
@@ -65,8 +65,7 @@ def id_in(screen):
     return re.search(r"\b[0-9a-f]{10}\b", screen)[0][:7]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_answer_is_asked_for_outlives_wrong_passphrases_and_arrives_whole(sit, office):
     screen = sit(
         0, "ask", "unit-1", typed=["Whose 75B443KA? —sealed", "Whose 75B443KA?"], secrets=["a", "b", "a long secret"]
@@ -83,8 +82,7 @@ def test_answer_is_asked_for_outlives_wrong_passphrases_and_arrives_whole(sit, o
         assert ANSWER in sit(0, *words), words
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_correction_outlives_wrong_passphrases(sit, office):
     record = office.write(0, "add", "case", "title=Termez", by=0)
     with pytest.MonkeyPatch.context() as patch:
@@ -94,15 +92,14 @@ def test_correction_outlives_wrong_passphrases(sit, office):
     assert office.json(0, "show", record)["fields"]["title"] == "Termiz"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_sent_is_said_only_when_another_node_holds_it(sit, office):
     with office.apart():
         screen = sit(1, "alert", "send", "--to=unit-0", "Two men fled")
         assert re.search(r"NOT SENT: no connection since [\d -]*\d\d:\d\d\. Use the phone", screen)
         unsent = f"NOT SENT YET: 1;.* alert {id_in(screen)} "
         assert re.search(rf"{unsent}.*NOT ACKNOWLEDGED by unit-0 \(not received yet\)", sit(1))
-    until(lambda: office.nodes[1].ask("sent")["unsent"] == 0, HANGS_S, "it goes by itself")
+    until(lambda: office.nodes[1].ask("sent")["unsent"] == 0, "it goes by itself")
     sit(0, "news")
     assert f"Two men fled hamkor alert ack {id_in(screen)}" in sit(0)
     sit(0, "alert", "ack", id_in(screen))
@@ -118,16 +115,14 @@ def test_sent_is_said_only_when_another_node_holds_it(sit, office):
         office.nodes[1].process.send_signal(signal.SIGCONT)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_node_that_only_carries_a_sealed_record_is_not_named_as_its_addressee(sit):
     screen = sit(0, "add", "case", "title=ours", "--to", "unit-0", "--yes")
     assert re.search(r"sealed\. A copy is at unit-1; only its readers", screen)
     assert "Sent to" not in screen
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_sealed_records_are_announced_and_can_cancel_a_plain_alert(sit, office):
     first = id_in(sit(1, "alert", "send", "--to=unit-0", "Stop 60C414DA"))
     sit(1, "alert", "send", "--cancel", first, "Our own source", "--sealed", "--yes")
@@ -140,8 +135,7 @@ def test_sealed_records_are_announced_and_can_cancel_a_plain_alert(sit, office):
     assert "your key is needed" not in sit(0, secrets=())
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_form_takes_the_short_id_that_screens_show(sit, office):
     case = office.write(0, "add", "case", "title=Denov", by=0)
     screen = sit(0, "new", "evidence", typed=[case[:7], "bag", "E-1"])
@@ -149,22 +143,20 @@ def test_form_takes_the_short_id_that_screens_show(sit, office):
     assert office.json(0, "show", id_in(screen))["fields"]["record"] == case
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_correction_by_enter_alone_signs_nothing(sit):
     record = id_in(sit(0, "add", "seizure", "seized_at=14.03.2025 22:40", "region=Buxoro", "items=heroin 2 kg powder"))
     assert "nothing was changed" in sit(0, "fix", record, status=2)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_search_says_at_once_that_the_link_is_dead(sit, office):
     assert sit(0, "find", "91 555 66 77", status=1).startswith("nothing on record here")
     sit(1, "alert", "send", "--to=unit-0", "Stop 30D515EA")
     office.settled()
     office.nodes[1].process.send_signal(signal.SIGSTOP)
     try:
-        until(lambda: "NO CONNECTION since" in sit(0, "find", "91 555 66 77", status=1), HANGS_S, "it says so")
+        until(lambda: "NO CONNECTION since" in sit(0, "find", "91 555 66 77", status=1), "it says so")
         assert office.nodes[0].status()["peers"] == 1, "long before the link is ended"
         assert re.match(r"ON RECORD: 1 .*NO CONNECTION since", sit(0, "find", "30D515EA")), "it may be cancelled by now"
         assert "connected to 0 of 1" in sit(0, secrets=())
@@ -172,11 +164,10 @@ def test_a_search_says_at_once_that_the_link_is_dead(sit, office):
         assert "NO CONNECTION" not in "".join(office.run(0, "find", "91 555 66 77")[1:])
     finally:
         office.nodes[1].process.send_signal(signal.SIGCONT)
-    until(lambda: "NO CONNECTION" not in sit(0, "find", "91 555 66 77", status=1), HANGS_S, "it answers again")
+    until(lambda: "NO CONNECTION" not in sit(0, "find", "91 555 66 77", status=1), "it answers again")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_answer_back_goes_to_who_answered_and_stands_on_their_first_screen(sit, office):
     screen = sit(0, "ask", typed=["UNIT 1", "Whose Damas?"])
     assert "To unit-1. Every agency will read it. For these units only: hamkor ask unit-1 --sealed" in screen
@@ -191,8 +182,7 @@ def test_answer_back_goes_to_who_answered_and_stands_on_their_first_screen(sit, 
     assert "Our source is Vali" in sit(1, "show", asked)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_alert_is_begun_by_questions_and_cancelled_by_its_own_command(sit, office):
     first = id_in(sit(1, "alert", typed=["unit-0", "30A111AA", "", "Stop 30A111AA"]))
     assert f"to cancel it: hamkor alert cancel {first}" in sit(1, secrets=())
@@ -204,8 +194,7 @@ def test_alert_is_begun_by_questions_and_cancelled_by_its_own_command(sit, offic
     assert sit(0, "find", "30A111AA").startswith("NO LONGER IN FORCE: 1 (alert CANCELLED)")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_exhibit_and_people_stand_in_news_and_handover(sit, office):
     exhibit = id_in(sit(0, "add", "evidence", "exhibit_no=7", "object=bag"))
     sit(0, "add", "seizure", "seized_at=22:40", "region=Buxoro", "items=opium 2 kg liquid", "suspects=Sobirov Anvar")
@@ -216,12 +205,11 @@ def test_exhibit_and_people_stand_in_news_and_handover(sit, office):
     assert "Sobirov Anvar · Bukhara Region to read the whole record: hamkor show" in sit(1, "find", "Собиров")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_watch_alone_rings_once_for_what_comes_and_leaves_it_news(sit, office, monkeypatch):
     def ask():
         office.write(1, "ask", "unit-0", "Who drives 30K111KK?", by=1)
-        until(lambda: "30K111KK" in sit(0), HANGS_S, "it has come")
+        until(lambda: "30K111KK" in sit(0), "it has come")
 
     def stop():
         raise KeyboardInterrupt
@@ -234,8 +222,7 @@ def test_watch_alone_rings_once_for_what_comes_and_leaves_it_news(sit, office, m
 
 
 @pytest.mark.parametrize("words", [("ask", "unit-1"), ("alert", "send", "--to=unit-1")])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_who_does_not_want_all_to_read_it_seals_the_same_text(sit, office, monkeypatch, words):
     opened = load_key_file(office.keys[0], b"a long secret")
     monkeypatch.setattr("node.app.core.session.unprotected_key", lambda _path: opened)  # no passphrase is asked for
@@ -251,8 +238,7 @@ def test_who_does_not_want_all_to_read_it_seals_the_same_text(sit, office, monke
     assert hit["sealed"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_giver_learns_that_less_was_taken(sit, office):
     exhibit = id_in(sit(0, "add", "evidence", "exhibit_no=8", "object=sack"))
     sit(0, "evidence", "give", exhibit, "--to=unit-1", "--seal=A1", "--mass=2350.5")
@@ -263,8 +249,7 @@ def test_giver_learns_that_less_was_taken(sit, office):
         assert "the seal differs: given A1, taken A2 10.5 g LESS" in sit(0, *words), words
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_what_another_agency_proposes_is_not_told_as_corrected(sit, office):
     record = id_in(sit(0, "add", "seizure", "seized_at=22:40", "region=Buxoro", "items=opium 3 kg liquid"))
     office.settled()
@@ -279,8 +264,7 @@ def test_what_another_agency_proposes_is_not_told_as_corrected(sit, office):
     assert "опий 3 → 4 кг" in sit(0, "--lang", "ru", "conflicts", record)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_reader_gets_words_for_grades_and_relations_and_no_whole_ids(sit):
     report = id_in(sit(0, "add", "intel", "report_no=1", "source_grade=B", "info_grade=4", "narrative=Blue truck"))
     exhibit = id_in(sit(0, "add", "evidence", "exhibit_no=9", "object=box", f"record={report}"))
@@ -290,8 +274,7 @@ def test_reader_gets_words_for_grades_and_relations_and_no_whole_ids(sit):
         assert not re.search("related|[0-9a-f]{13}", sit(0, "--lang", "ru", *words)), words
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_ctrl_d_at_a_question_is_no_fault_of_the_program(sit, monkeypatch):
     def ended(*_):
         raise EOFError

@@ -150,8 +150,7 @@ def linked(folder: Path, count: int) -> bool:
     return status["peers"] == count
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_three_agencies_and_four_nodes_are_set_up_over_a_call(tmp_path: Path) -> None:
     ports = free_ports(4)
     first = founder(tmp_path / "mia", "hamkor found", "mia", ports[0], ("Uzbekistan", "3"))
@@ -210,7 +209,7 @@ def test_three_agencies_and_four_nodes_are_set_up_over_a_call(tmp_path: Path) ->
         nodes.append(Terminal(tmp_path / "team", "hamkor run"))
         nodes[-1].reads("ready")
         for agency in ("mia", "scc", "sss", "team"):
-            until(lambda agency=agency: linked(tmp_path / agency, 3), 60, f"{agency} is linked to all")  # type: ignore[misc]
+            until(lambda agency=agency: linked(tmp_path / agency, 3), f"{agency} is linked to all")  # type: ignore[misc]
         assert len(Terminal.begun) == 9
         officer = Terminal(tmp_path / "team", "hamkor add case title=x")
         officer.answers("Passphrase for O‘ktam Aliyev", "all of it mine")
@@ -220,8 +219,7 @@ def test_three_agencies_and_four_nodes_are_set_up_over_a_call(tmp_path: Path) ->
             node.stop()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_two_agencies_found_by_mail(tmp_path: Path) -> None:
     ports = free_ports(2)
     first = founder(tmp_path / "mia", "hamkor found --mail", "mia", ports[0], ("Uzbekistan", "2"))
@@ -257,8 +255,7 @@ def test_two_agencies_found_by_mail(tmp_path: Path) -> None:
             node.stop()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_team_that_pays_for_each_megabyte_is_set_to_one_link(tmp_path: Path) -> None:
     office = Office(tmp_path / "net", 1)
     first = office.nodes[0]
@@ -275,8 +272,7 @@ def test_a_team_that_pays_for_each_megabyte_is_set_to_one_link(tmp_path: Path) -
     assert open_home(tmp_path / "team" / ".hamkor").settings.links == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_founder_is_asked_everything_before_the_others_are_called(tmp_path: Path) -> None:
     plan = "--agency mia --title M --network n --count 2 --name hq --unit hq --kdf interactive"
     first = QuickTerminal(tmp_path, f"hamkor found {plan} --listen /ip4/127.0.0.1/tcp/{free_ports(1)[0]}")
@@ -300,8 +296,7 @@ def test_short_passphrase_is_refused_and_another_is_asked_for(tmp_path: Path) ->
     assert "differ" not in founder.seen
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_founder_is_asked_again_after_wrong_words_or_an_invalid_short_name(tmp_path: Path) -> None:
     host_port, guest_port = free_ports(2)
     host = founder(tmp_path / "mia", "hamkor found", "mia", host_port, ("Uzbekistan", "2"), QuickTerminal)

@@ -67,8 +67,7 @@ def test_old_sqlite_is_refused_before_a_root_key_is_made(shell: Shell, monkeypat
     assert not any(shell.folder.iterdir())
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_root_key_that_the_council_cannot_replace_is_never_retired(shell: Shell) -> None:
     assert WARNING in shell.here("--home", "hq", *FOUND, "--count=1", *KDF, secret=SECRET)[2]
     rekey = ("rekey", "--key", "mia.key", "-o", "new.key", *KDF)
@@ -78,8 +77,7 @@ def test_root_key_that_the_council_cannot_replace_is_never_retired(shell: Shell)
     shell.ok("--home", "hq", "unit", "imt-4", "--title", "Team", "--key", "mia.key", secret=SECRET)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_council_and_names_are_guarded_in_a_working_network(network: Network) -> None:  # noqa: F811
     here = network.shell.here
     with prompting(Person()):

@@ -53,8 +53,7 @@ def grams(office: Office, year: int, by: str = "substance") -> dict[str, str]:
     return {row["key"]: row["mass_g"] for row in rows}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_joint_seizure_is_asked_about_on_both_sides_and_printed_once(office: Office, tmp_path) -> None:
     seize(office, "2020-03-14 23:40", "2,41 kg", "vehicles=75B443KA", by=0)
     with answering("yes"):
@@ -79,8 +78,7 @@ def test_a_joint_seizure_is_asked_about_on_both_sides_and_printed_once(office: O
     assert office.nodes[0].ask("stats", words="until:2019", by="month")["same"] == 0
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_stats_names_a_likeness_until_somebody_denies_it(office: Office) -> None:
     pair = seize(office, "2021-03-14", "2350 g", by=0), seize(office, "2021-03-14 22:00", "2,41 kg", by=1)
     seize(office, "2021-03-14 22:00", "9 kg", by=1)
@@ -90,8 +88,7 @@ def test_stats_names_a_likeness_until_somebody_denies_it(office: Office) -> None
     assert "possibly" not in office.run(0, "stats", "since:2021", "until:2021")[2]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_list_that_two_agencies_import_counts_once_with_its_grams(office: Office, tmp_path) -> None:
     path = tmp_path / "list.csv"
     weights = ("2;350", ";50", "1,5;1500")
@@ -107,8 +104,7 @@ def test_a_list_that_two_agencies_import_counts_once_with_its_grams(office: Offi
     assert grams(office, 2022, "agency") == {"scc": "3950"}, "two equal rows stay two seizures"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_nameless_column_of_numbers_is_never_dropped(office: Office, tmp_path) -> None:
     path = tmp_path / "nameless.csv"
     path.write_text(";Дата;Область;Вид;Вес, кг;\n1;01.02.2023;Бухара;опий;14;500\n2;02.02.2023;Бухара;опий;1,5;20\n")
@@ -122,8 +118,7 @@ def test_a_nameless_column_of_numbers_is_never_dropped(office: Office, tmp_path)
         assert "1 was already imported" in office.run(0, "import", path, by=0)[1]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_an_exhibit_is_compared_by_meaning_and_given_only_by_its_holder(office: Office) -> None:
     exhibit = office.write(0, "add", "evidence", "exhibit_no=E-1", "object=paket", by=0)
     give = ("evidence", "give", exhibit, "--to=unit-1", "--seal=А 004411", "--mass=2350,5")
@@ -138,8 +133,7 @@ def test_an_exhibit_is_compared_by_meaning_and_given_only_by_its_holder(office: 
     assert ("the seal differs" in err, "12.0 g LESS" in err) == (True, True)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_find_and_add_show_a_person_by_a_fuller_name_and_programs_get_no_more(office: Office) -> None:
     person = office.write(0, "add", "person", "names=Норматов Шерзод", by=0)
     full = "Normatov Sherzod Karim o'g'li"

@@ -35,8 +35,7 @@ pytestmark = pytest.mark.live
 # -- revoking -----------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_revoked_key_is_void_after_its_cutoff_and_shown_so_everywhere(network: Network) -> None:  # noqa: F811
     good = network.write("tosheva", "add", "case", "title=honest work")
     bad = network.write("tosheva", "add", "case", "title=forged work")
@@ -70,8 +69,7 @@ def test_revoked_key_is_void_after_its_cutoff_and_shown_so_everywhere(network: N
     assert (status, "revoked" in error) == (12, True)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_revocation_that_changes_nothing_is_refused_with_the_reason(network: Network) -> None:  # noqa: F811
     first = network.write("tosheva", "add", "case", "title=one")
     network.write("tosheva", "add", "case", "title=two")
@@ -86,8 +84,7 @@ def test_revocation_that_changes_nothing_is_refused_with_the_reason(network: Net
     assert network.run(*words, "--all")["changes"][0]["void"] == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_revoked_admin_takes_down_what_rests_on_its_certificates(network: Network) -> None:  # noqa: F811
     record = network.write("karimov", "add", "case", "title=by karimov")
     told = network.run("--home", "scc", "stolen", "chief", "--since", "2020", secret=None)
@@ -103,8 +100,7 @@ def test_revoked_admin_takes_down_what_rests_on_its_certificates(network: Networ
     assert "none of its certificates is valid" in network.text("--home", "scc", "who", "karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_stolen_tells_what_would_change_and_its_command_does_just_that(network: Network) -> None:  # noqa: F811
     first = network.write("tosheva", "add", "case", "title=one", "status=open")
     by_other = network.write("karimov", "add", "case", "title=two", "status=open")
@@ -144,8 +140,7 @@ def forked(network: Network) -> tuple[str, str, str]:  # noqa: F811
     return below, ours, theirs.hex()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_forked_log_is_revoked_at_an_entry_that_is_named_and_endorses_its_branch(network: Network) -> None:  # noqa: F811
     below, ours, theirs = forked(network)
     assert network.run("--home", "scc", "show", ours, secret=None)["status"] == "disputed"
@@ -166,8 +161,7 @@ def test_forked_log_is_revoked_at_an_entry_that_is_named_and_endorses_its_branch
 # -- the council --------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_council_removes_an_agency_and_keeps_what_it_wrote_before(network: Network) -> None:  # noqa: F811
     network.run("officer", "new", "--name", "Umarov", "--agency", "sss", "-o", "umarov.key", "--kdf", "interactive")
     network.run("--home", "sss", "certify", "umarov.card", "--key", "sss.key")
@@ -199,8 +193,7 @@ def test_council_removes_an_agency_and_keeps_what_it_wrote_before(network: Netwo
     assert "was removed" in network.refused(*words, secret=SECRET)[1]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_council_gives_a_new_root_key_that_was_made_by_rekey(network: Network) -> None:  # noqa: F811
     told = network.run("--home", "sss", "rekey", "--key", "sss.key", "-o", "new.key", "--kdf", "interactive")
     assert told["commands"][0].startswith("hamkor council propose rekey sss new.card --last ")
@@ -216,8 +209,7 @@ def test_council_gives_a_new_root_key_that_was_made_by_rekey(network: Network) -
     assert network.run("--home", "sss", "who", "sss-hq", secret=None)[0][0]["ended"] is None  # it stays certified
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_who_would_read_again_is_named_before_anybody_signs(network: Network) -> None:  # noqa: F811
     network.run("--home", "scc", "revoke", "tosheva", "--reason", "left", "--key", "chief.key")
     ended = network.run("--home", "scc", "revoke", "chief", "--all", "--reason", "x", "--key", "scc.key")
@@ -247,8 +239,7 @@ def test_who_would_read_again_is_named_before_anybody_signs(network: Network) ->
     assert network.run("--home", "sss", "who", "tosheva", secret=None)[0][0]["ended"] is None
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(
     ("words", "why"),
     [
@@ -261,8 +252,7 @@ def test_change_that_cannot_be_made_is_not_proposed(network: Network, words: tup
     assert (status, why in error) == (3, True), error
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_threshold_and_admission_pass_and_acts_without_effect_are_listed(network: Network) -> None:  # noqa: F811
     network.run("agency", "new", "ncdc", "--title", "Center", "--key", "ncdc.key", "--kdf", "interactive")
     proposed = network.run("--home", "scc", "council", "propose", "admit", "ncdc.card", "--key", "scc.key")
@@ -285,8 +275,7 @@ def test_threshold_and_admission_pass_and_acts_without_effect_are_listed(network
 # -- what a writer knew -------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_authority_at_an_entry_is_what_its_writer_could_know(network: Network) -> None:  # noqa: F811
     early = network.write("tosheva", "add", "case", "title=early")
     network.run("--home", "scc", "revoke", "karimov", "--all", "--reason", "left", "--key", "scc.key")
@@ -305,8 +294,7 @@ def test_authority_at_an_entry_is_what_its_writer_could_know(network: Network) -
     assert (status, out) == (1, "")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_step_does_not_wait_for_an_act_that_it_names_and_that_never_comes(network: Network) -> None:  # noqa: F811
     record = network.write("tosheva", "add", "case", "title=one")
     network.pass_on("scc", "mia")
@@ -368,8 +356,7 @@ def stop(*processes: "subprocess.Popen[bytes]") -> None:
         process.communicate(timeout=120)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_copied_officer_key_signs_nothing_and_the_command_says_how_to_go_on(network: Network, tmp_path: Path) -> None:  # noqa: F811
     network.write("tosheva", "add", "case", "title=one")
     if birth_ns_of(network.folder / "tosheva.key.mark") == 0:
@@ -391,8 +378,7 @@ def test_copied_officer_key_signs_nothing_and_the_command_says_how_to_go_on(netw
     assert sorted(names) == [False, True]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_key_without_its_mark_writes_only_where_all_of_its_log_is_known(network: Network) -> None:  # noqa: F811
     network.write("tosheva", "add", "case", "title=one")
     mark_path(network.folder / "tosheva.key").unlink()
@@ -408,8 +394,7 @@ def test_key_without_its_mark_writes_only_where_all_of_its_log_is_known(network:
     assert size_of(network, "scc", "tosheva") == 2
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_restored_home_of_a_node_is_barred_when_it_hears_what_it_has_signed(network: Network) -> None:  # noqa: F811
     """Store, mark and key are put back together, as a snapshot of a disk would: nothing here tells, peers do."""
     attest_nothing(network)
@@ -438,8 +423,7 @@ def test_restored_home_of_a_node_is_barred_when_it_hears_what_it_has_signed(netw
     assert network.shell.here("--home", "mia", "forks")[0] == 1  # nothing forked
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_node_whose_mark_is_lost_signs_nothing_more(network: Network) -> None:  # noqa: F811
     """Who knows more of its log may be away."""
     attest_nothing(network)
@@ -466,8 +450,7 @@ def test_node_whose_mark_is_lost_signs_nothing_more(network: Network) -> None:  
     assert ("--last" in revoke, "--all" in revoke) == (False, False), "other nodes may hold more than this store"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_rekeyed_node_runs_on_with_its_store_under_a_new_key(network: Network) -> None:  # noqa: F811
     record = network.write("tosheva", "add", "case", "title=kept")
     told = network.run("--home", "scc", "rekey", secret=None)

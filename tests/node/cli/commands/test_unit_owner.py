@@ -22,8 +22,7 @@ def test_unit_of_one_agency_cannot_become_a_joint_team(network: Network) -> None
     network.run("--home", "scc", "team", "scc-hq", "scc", "--key", "scc.key")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_unit_and_team_start_from_the_present_state(network: Network) -> None:
     def ids(*words: str, agency: str = "scc") -> list[str]:
         return list(network.run("--home", "scc", *words, "--key", f"{agency}.key")["ids"])

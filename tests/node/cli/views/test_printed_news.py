@@ -34,8 +34,7 @@ def test_case_that_waits_rings_once_and_its_giver_hears_only_of_the_answer():
     assert look(giver, KARIMOV) == {}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_seizure_of_a_target_and_a_stop_ring_once_each():
     printed = PrintedNews()
     alert = KARIMOV.add("alert", kind="alert", status="actual", to=["scc-hq"], instruction="Stop", targets=["01K500MA"])

@@ -101,8 +101,7 @@ def _other(witness: Witness, time_ms: int) -> Run:
     )[0]  # fmt: skip
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_every_64th_checkpoint_at_the_latest_is_full(three: list[Witness]) -> None:
     one = three[0]
     full = []
@@ -126,8 +125,7 @@ def test_node_without_a_certificate_or_with_an_ended_one_attests_nothing(three: 
     assert not is_due(one.ledger, one.key.public)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_alarm_is_raised_once_by_each_node_and_again_after_the_index_was_lost(three: list[Witness]) -> None:
     one, two, liar = three
     lie = liar.attest(root=bytes(32))

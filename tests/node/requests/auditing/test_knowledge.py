@@ -17,7 +17,7 @@ from tests.support.copied_keys import copy_with_keys
 from tests.support.sealed_town import Town
 
 FIRST_PLATE, ADDED_PLATE = "01A777BC", "01B204CA"
-pytestmark = [pytest.mark.slow, pytest.mark.ci]
+pytestmark = pytest.mark.medium
 
 
 @pytest.fixture

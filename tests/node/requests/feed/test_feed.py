@@ -168,8 +168,7 @@ def test_with_a_purpose_only_pages_with_marked_records_are_logged(node):
     assert node.journal.readings == [(alert,)]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_change_costs_the_same_in_a_ledger_of_twenty_times_the_size():
     def count_sqlite_steps(size):
         node, steps = FeedNode(), []

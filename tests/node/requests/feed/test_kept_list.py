@@ -48,9 +48,7 @@ def act_at_random(node, alerts, draw):
             node.now_ms += draw.choice([2 * DAY_MS, 8 * MONTH_MS])
 
 
-@pytest.mark.parametrize(
-    "seed", [0, 1, *(pytest.param(seed, marks=[pytest.mark.slow, pytest.mark.ci]) for seed in range(2, 6))]
-)
+@pytest.mark.parametrize("seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.medium) for seed in range(2, 6))])
 def test_the_kept_list_equals_a_fresh_reading(seed, monkeypatch):
     monkeypatch.setattr(kept_list, "UNINDEXED_MAX", 1)
     node, draw, sought = FeedNode(), random.Random(seed), [Sought("plate", plate) for plate in PLATES]
@@ -129,8 +127,7 @@ def test_further_rows_of_a_list_are_counted_and_other_alerts_are_listed():
     assert (len(answer["hits"]), answer["hits"][-1]["id"], answer["list_rows_left_out"]) == (3, single.hex(), 4)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_running_node_compares_many_values_with_its_list():
     with hamkor.testing.network("mia", "scc") as net:
         client, table = net.client("mia"), net.folder / "cars.csv"

@@ -67,8 +67,7 @@ class Node:
         return [parse_consultation(entry.body or b"").why for entry in entries if entry.kind == consulted.KIND]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("seed", range(40))
 def test_each_line_is_one_entry_wherever_the_node_dies(tmp_path: Path, seed: int) -> None:
     rng = Random(seed)
@@ -92,8 +91,7 @@ def test_each_line_is_one_entry_wherever_the_node_dies(tmp_path: Path, seed: int
     assert not (tmp_path / "journal").exists()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("seed", range(12))
 def test_nothing_is_lost_or_written_twice_whatever_is_done_to_the_file(tmp_path: Path, seed: int) -> None:
     rng, path = Random(seed), tmp_path / "journal"
@@ -156,8 +154,7 @@ def test_journal_goes_on_under_a_new_key_of_the_node(tmp_path: Path) -> None:
     assert (node.written(), renewed.written()) == (["why 0"], ["why 1", "why 2", "why 3", "why 4"])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_line_that_a_power_cut_left_in_part_is_no_line(tmp_path: Path) -> None:
     path, ledger = tmp_path / "journal", a_ledger()
     ReadingJournal(path, ledger, NODE.public, copies=False).add([noted(0)])
@@ -173,8 +170,7 @@ def test_line_that_a_power_cut_left_in_part_is_no_line(tmp_path: Path) -> None:
         assert journal.pending() == [*expected, noted(2)]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_damage_before_the_last_line_is_told_and_nothing_is_added(tmp_path: Path) -> None:
     path, ledger = tmp_path / "journal", a_ledger()
     journal = ReadingJournal(path, ledger, NODE.public, copies=False)
@@ -194,8 +190,7 @@ def large(number: int, reading: str = "", replaces: tuple[int, ...] = ()) -> Jou
     return JournalLine(number, read, reading=reading, replaces=replaces)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_command_reads_as_little_of_a_long_journal_as_of_a_short_one(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -420,8 +415,7 @@ def test_readings_sealed_to_a_lost_key_do_not_stop_those_after_them(tmp_path: Pa
     assert renewed.pending() == [noted(0), noted(2)]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_writing_a_long_journal_reads_each_written_entry_once(tmp_path: Path, monkeypatch) -> None:
     node = Node(tmp_path / "journal", a_ledger())
     node.journal.add([noted(number) for number in range(1, 41)])

@@ -62,8 +62,7 @@ def test_backup_works_and_is_logged(town: Town, marked: str) -> None:
     assert town.json("consultations", at=str(copy))["pending"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_status_warns_when_half_of_the_room_is_used(town: Town, marked: str) -> None:
     assert "marked records cannot be shown" in town.ok("status")
     with leave_room(10**9):

@@ -79,8 +79,7 @@ def test_a_power_cut_while_a_line_is_replaced_loses_no_reading(office: MarkedOff
 
 
 @pytest.mark.parametrize("by", [None, 0])
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_each_command_logs_one_reading(office: MarkedOffice, tmp_path: Path, by: int | None) -> None:
     for words, records in (
         (("report", "-o", tmp_path / "report.html", "--full"), {office.seizure, office.person}),
@@ -102,15 +101,14 @@ def running(tmp_path: Path) -> Iterator[MarkedOffice]:
     office.cluster.stop()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_a_screen_becomes_one_signed_entry(running: MarkedOffice, tmp_path: Path) -> None:
     with serving_home(running.nodes[0].home, running.keys[0], tmp_path) as served:
         window = served.window
         window.post("/enter", {"officer": running.cluster.officers[0].public.hex(), ":passphrase": SECRET.decode()})
         address = window.send("/find", {"words": "Aliyev Anvar"})
         assert PLATE in window.get(window.send("/purpose", {"why": "case 7", ":back": address}))
-    until(lambda: not running.ask("consultations")["pending"], journal.OPEN_NS / 10**9 / 2, "it is not held open")
+    until(lambda: not running.ask("consultations")["pending"], "it is not held open")
     [row] = running.ask("consultations")["rows"]
     assert {record["id"] for record in row["records"]} == {running.seizure, running.person}
     assert row["officer"]["name"] == "officer 0"

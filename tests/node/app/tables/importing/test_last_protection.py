@@ -40,8 +40,7 @@ def test_script_is_refused_until_it_says_so_and_an_import_without_new_rows_forge
     assert town.json(f"{SOURCE} --yes", "Karimov")["written"] == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize(("stamp", "readers"), [("", "--to mia"), ("TLP:AMBER", "")])
 @pytest.mark.parametrize("was_open_there", [False, True])
 def test_another_node_judges_the_last_import_by_its_records(town, stamp, readers, was_open_there):
@@ -71,8 +70,7 @@ def test_a_person_is_asked_about_a_table_that_comes_again_but_not_about_another_
     assert count_open(town) == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_marks_of_single_rows_bind_no_other_row_and_a_program_is_told_its_own_option(town):
     write_table(1, 3, levels=[1])
     town.ok(f"{SOURCE} --yes", "Karimov")

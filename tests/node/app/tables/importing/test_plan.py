@@ -66,8 +66,7 @@ def withheld(answer: dict[str, Any]) -> list[tuple[int, str]]:
     return [(row["line"], row["why"]) for row in answer["withheld"]]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_changed_row_corrects_only_what_changed_at_the_source(feed: Feed) -> None:
     assert feed.vehicles(feed.source, {1: "Olimov", 2: "Aliyev"})["written"] == 2
     record = feed.record(f"K{feed.number}-1")["id"]
@@ -98,8 +97,7 @@ def test_changed_row_without_a_source_is_reported_until_a_source_takes_it_over(f
     assert (other["written"], feed.record(feed.plate(1))["fields"]["owner"]) == (1, "Olimova")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_erased_closed_and_retracted_rows_are_withheld_however_they_change(feed: Feed) -> None:
     rows = {1: "Olimov", 2: "Aliyev", 3: "Sobirov", 4: "Toshev"}
     feed.vehicles(feed.source, rows)
@@ -127,8 +125,7 @@ def test_erased_row_without_a_key_is_withheld_in_a_renumbered_and_renamed_file(f
     assert (withheld(answer), answer["written"]) == ([(3, "erased")], 1)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_rows_that_were_imported_before_there_were_notes_are_withheld_too(feed: Feed) -> None:
     rows = {1: "Olimov", 2: "Aliyev", 3: "Sobirov"}
     feed.vehicles("", rows)
@@ -139,8 +136,7 @@ def test_rows_that_were_imported_before_there_were_notes_are_withheld_too(feed: 
     assert (withheld(answer), answer["known"]) == ([(2, "erased"), (3, "retracted")], 1)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_whole_source_retracts_what_is_gone_and_that_withholds_nothing(feed: Feed) -> None:
     rows = dict.fromkeys(range(1, 31), "Olimov")
     whole = f"{feed.source} --whole"
@@ -157,8 +153,7 @@ def test_whole_source_retracts_what_is_gone_and_that_withholds_nothing(feed: Fee
     assert feed.vehicles(whole, rows)["written"] == 0
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_changed_row_without_a_key_is_not_doubled(feed: Feed) -> None:
     first, second = "04.01.2026;Бухара;гашиш;{};Рустамов Жасур\n", "05.01.2026;Навои;опий;5;Ёқубов\n"
     feed.take(f"{SEIZURES}1;{first.format(70)}2;{second}")
@@ -198,8 +193,7 @@ def test_next_weeks_list_that_differs_only_in_its_dates_is_new(feed: Feed) -> No
         assert feed.take(table)["written"] == 5
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_another_table_under_the_same_name_is_new_and_a_copy_is_known(feed: Feed) -> None:
     feed.take(SEIZURES + "".join(f"{at};0{at}.12.2025;Бухара;опий;{at};Эргашев\n" for at in (1, 2, 3)))
     table = SEIZURES + "1;01.12.2025;Бухара;опий;50;Эргашев\n2;09.12.2025;Навои;героин;8;Назаров\n"
@@ -224,8 +218,7 @@ def test_sealed_source_is_repeated_corrected_withheld_and_undone(feed: Feed) -> 
     assert (undone["retracted"], undone["reverted"], undone["restored"]) == (0, 1, 1)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_sealed_import_does_not_correct_an_unsealed_record(feed: Feed) -> None:
     feed.vehicles(feed.source, {1: "Olimov"})
     (problem,) = feed.vehicles(f"{feed.source} --to scc", {1: "Informer"}, status=1)["problems"]
@@ -254,8 +247,7 @@ def test_crash_around_signing_leaves_no_row_unnoted_and_none_lost(feed: Feed, is
     assert feed.record(feed.plate(1))["fields"]["owner"] == "Olimov"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_plan_that_is_kept_in_a_file_is_the_same(feed: Feed, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(spool, "_IN_MEMORY_MAX", 2)
     rows = dict.fromkeys(range(1, 6), "Olimov")
@@ -264,8 +256,7 @@ def test_plan_that_is_kept_in_a_file_is_the_same(feed: Feed, monkeypatch: pytest
     assert feed.vehicles(feed.source, dict.fromkeys(rows, "Aliyev"))["corrected"] == 5
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_damaged_notes_stop_the_import_and_are_named(feed: Feed) -> None:
     feed.vehicles("", {1: "Olimov"})
     shutil.copy("mia-hq/imports.db", "good.db")
@@ -276,8 +267,7 @@ def test_damaged_notes_stop_the_import_and_are_named(feed: Feed) -> None:
     assert "restore the file from a copy" in message
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_copy_carries_the_notes(feed: Feed) -> None:
     feed.vehicles(feed.source, {1: "Olimov"})
     feed.erase(feed.record(feed.plate(1))["id"])
@@ -286,8 +276,7 @@ def test_copy_carries_the_notes(feed: Feed) -> None:
     assert withheld(feed.vehicles(feed.source, {1: "Olimov"})) == [(2, "erased")]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_bad_night_stops_whatever_yes_says_until_its_size_is_expected(feed: Feed) -> None:
     rows, whole = {at: f"Owner{at}" for at in range(1, 21)}, f"{feed.source} --whole"
     feed.vehicles(whole, rows)
@@ -303,8 +292,7 @@ def test_bad_night_stops_whatever_yes_says_until_its_size_is_expected(feed: Feed
     assert (answer["corrected"], answer["withdrawn"]) == (6, 5)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 @pytest.mark.parametrize("readers", ["", "--to scc"])
 def test_row_that_returns_gets_its_record_back_each_time(feed: Feed, readers: str) -> None:
     whole = f"{feed.source} --whole {readers}"
@@ -324,8 +312,7 @@ def test_row_that_returns_gets_its_record_back_each_time(feed: Feed, readers: st
     assert withheld(feed.vehicles(whole, {1: "Olimov", 2: "Aliyeva"})) == [(3, "retracted")]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_vanished_column_leaves_its_values(feed: Feed) -> None:
     options, key = f"--map key.toml {feed.source}", f"K{feed.number}-1"
     feed.take(f"no;Дата;Область;Вид;Форма;Вес, г;ФИО\n{key};02.02.2026;Бухара;героин;порошок;5;Тошев\n", options)
@@ -337,8 +324,7 @@ def test_vanished_column_leaves_its_values(feed: Feed) -> None:
     assert after["items"] == [before["items"][0] | {"amount": "6", "mass_g": "6"}]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_corrected_place_brings_its_region_although_the_map_has_none(feed: Feed) -> None:
     columns = '"seized_at" = "day"\n"place" = "place"\n"items" = "drugs"\n'
     Path("place.toml").write_text(f'[fields]\n{columns}[options]\nkey = "no"\n')
@@ -357,8 +343,7 @@ def test_vanished_column_of_one_drug_leaves_that_drug(feed: Feed) -> None:
     assert [drug["amount"] for drug in feed.record(key)["fields"]["items"]] == ["5", "8"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_import_waits_for_its_turn_and_then_gives_up(feed: Feed, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(guards, "_WAIT_S_MAX", 0.1)
     feed.vehicles("--dry-run", {1: "Olimov"})
@@ -367,9 +352,8 @@ def test_import_waits_for_its_turn_and_then_gives_up(feed: Feed, monkeypatch: py
     assert feed.vehicles("", {1: "Olimov"})["written"] == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
-@pytest.mark.parametrize("readers", ["", pytest.param("--to MIA", marks=[pytest.mark.slow, pytest.mark.ci])])
+@pytest.mark.medium
+@pytest.mark.parametrize("readers", ["", pytest.param("--to MIA", marks=pytest.mark.medium)])
 def test_source_replaces_only_what_it_said_before(feed: Feed, readers: str) -> None:
     def night(grams: int, suspects: str) -> dict[str, Any]:
         row = f'K{feed.number};02.02.2026;Бухара;героин;{grams};"{suspects}"\n'
@@ -395,8 +379,7 @@ def test_source_replaces_only_what_it_said_before(feed: Feed, readers: str) -> N
     assert night(260, "Валиев Вали; Содиков Али")["warnings"] == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_value_that_the_source_took_over_from_an_officer_is_the_sources(feed: Feed) -> None:
     feed.vehicles(feed.source, {1: "Olimov"})
     feed.town.ok(f"fix {feed.record(feed.plate(1))['id']} owner=Aliyev", "Karimov")
@@ -405,8 +388,7 @@ def test_value_that_the_source_took_over_from_an_officer_is_the_sources(feed: Fe
         assert (feed.record(feed.plate(1))["fields"]["owner"], len(warnings)) == (kept, said != kept)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_key_that_is_still_in_the_file_is_never_retracted(feed: Feed) -> None:
     feed.vehicles(feed.source, {1: "Olimov", 2: "Aliyev", 3: "Toshev"})
     table = f"no,plate,make,owner\nK{feed.number}-1,{feed.plate(1)},MAN,Olimov\nK{feed.number}-2,Total,,\n"
@@ -446,8 +428,7 @@ def test_column_of_markings_that_is_not_read_stops_the_import(feed: Feed, headin
     assert (status, f"restricts its rows ({mark})" in err) == (2, True)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_export_takes_its_format_from_the_name(feed: Feed) -> None:
     feed.vehicles("", {1: "Olimov"})
     for name, start in (("e.XLSX", b"PK"), ("e.csv", b"id,type"), ("e.jsonl", b"{"), ("e.2026", b"hamkor ")):
@@ -456,8 +437,7 @@ def test_export_takes_its_format_from_the_name(feed: Feed) -> None:
     assert (feed.town.run("export e.xls", "Karimov")[0], Path("e.xls").exists()) == (2, False)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_value_that_was_kept_as_written_follows_its_source(feed: Feed) -> None:
     for country, narrative in (("Tajik", "country: Tajik"), ("unclear", "country: unclear"), ("Tajikistan", None)):
         feed.take(f"no,plate,country\nK{feed.number},{feed.plate(1)},{country}\n", f"--map key.toml {feed.source}")

@@ -39,8 +39,7 @@ def town(town_folder: Path) -> Iterator[Town]:
         yield Town()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_table_laid_out_like_unodcs_goes_in_whole(town: Town) -> None:
     rng, grams = Random(1), Counter[str]()
     with Path("ids.csv").open("w", newline="") as file:

@@ -66,8 +66,7 @@ def test_disk_that_fills_up_at_any_point_raises_its_own_error(tmp_path: Path) ->
             write(SmallDisk(size_bytes), tmp_path, rows)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_memory_does_not_grow_with_the_rows(tmp_path: Path) -> None:
     def peak_bytes(count: int) -> int:
         rng = Random(count)

@@ -76,8 +76,7 @@ def test_expired_alert_reaches_further_only_together_with_a_new_end():
     ]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_correction_of_a_replaced_alert_is_sent_to_its_update_unless_it_settles_a_conflict():
     earlier = KARIMOV.load(alert_id := send())
     KARIMOV.fix(earlier, valid_until=FUTURE)
@@ -117,8 +116,7 @@ def test_comment_is_not_said_to_end_an_alert_that_expires_while_it_is_written():
     assert [*rules.check(comment)] == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_update_and_cancellation_keep_a_dissolved_addressee_but_cannot_be_given_a_new_one():
     unknown = ["refusal: there is no unit 'imt-5'; the nearest are: imt-4"]
     assert KARIMOV.check(KARIMOV.draft_record("alert", **ALERT | {"to": ["imt-5"]})) == unknown

@@ -7,8 +7,7 @@ from tests.support.writing_officers import KARIMOV, SAIDOV
 pytestmark = pytest.mark.usefixtures("town")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_move_to_the_present_holder_is_needless_unless_it_gives_a_reason_or_settles_a_conflict():
     asset = KARIMOV.add("asset", serial="RX-1", kind="scanner", holder_unit="mia-hq")
     earlier, rules = KARIMOV.load(asset), KARIMOV.rules("asset")

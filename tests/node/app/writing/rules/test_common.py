@@ -131,8 +131,7 @@ def annotated(town):
     return KARIMOV.load(case), first, second
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_third_agency_is_told_who_can_remove_each_tag_and_link(annotated):
     case, _first, second = annotated
     refusal = (
@@ -185,8 +184,7 @@ def test_step_is_needless_only_if_all_that_it_asks_for_holds(annotated):
     assert rules.describe_held_state(KARIMOV.draft_fix(case, title="Caravan")) == ""
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_retraction_is_repeated_only_to_hide_the_text_or_to_confirm_that_of_an_import():
     case = KARIMOV.add("case", title="Convoy")
     assert held_state(KARIMOV, case, "retract", reason="mistake") == ""
@@ -207,8 +205,7 @@ def test_retraction_of_a_marked_record_can_be_undone_without_reading_it():
     assert held_state(KARIMOV, case, "retract", reason="right", undo=True) == ""
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_acknowledgement_is_needless_only_after_the_officers_own_of_the_present_text():
     alert = TOSHEVA.add("alert", **ALERT | {"to": ["mia-hq"]})
     KARIMOV.step(alert, "comment", text="Which road?")

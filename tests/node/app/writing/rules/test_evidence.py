@@ -80,8 +80,7 @@ def test_doubt_about_a_marked_exhibit_shows_its_mass_only_to_an_officer_with_a_p
     assert KARIMOV.check(correction) == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_only_the_giver_recalls_a_handover_and_only_the_receiver_takes_or_rejects_it():
     exhibit = KARIMOV.add("evidence", **EXHIBIT)
     give = KARIMOV.step(exhibit, "give", to="scc-hq", **PACKET)

@@ -41,8 +41,7 @@ def test_doubt_about_a_marked_seizure_shows_its_amount_only_to_an_officer_with_a
     assert KARIMOV.check(correction) == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_owner_who_corrects_what_is_compared_is_asked_about_a_report_that_is_not_yet_linked():
     theirs, ours = seize(TOSHEVA, "2020-02-01"), seize(KARIMOV, "2020-02-01")
     target, answer = KARIMOV.load(ours), [(ours, "link", {"to": theirs, "relation": "same_event"})]
@@ -71,8 +70,7 @@ def joint_seizures(town):
     return [seize_jointly("2020-04-01"), seize_jointly("2020-05-01")]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_only_the_owner_of_a_second_report_is_told_that_its_correction_misses_the_figures(joint_seizures):
     counted, second = joint_seizures[0]
     note = (

@@ -28,8 +28,7 @@ def test_only_two_seizures_are_the_same_event_unless_the_other_is_unknown():
     assert refusal not in KARIMOV.check(imported(draft("seizure", case, SEIZURE)))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
+@pytest.mark.medium
 def test_new_alert_is_warned_of_if_it_cannot_end_or_update_the_one_that_it_names():
     alert = KARIMOV.add("alert", kind="alert", **ALERT)
 
