@@ -29,7 +29,7 @@ from node.system import clock
 from node.text.i18n import use
 
 pytest.register_assert_rewrite("tests.support")
-pytest_plugins = ["tests.support.shared_collection"]
+pytest_plugins = ["tests.support.repeatable", "tests.support.shared_collection"]
 os.environ["TZ"] = (
     "UZT-5"  # where people are; elsewhere commands name the zone (tests/ledger/search/language/test_moments.py)
 )
@@ -71,15 +71,16 @@ def pytest_collection_finish() -> None:
     gc.freeze()  # the collected tests live until the end, so no collection of garbage needs to look at them
 
 
-@pytest.fixture(scope="session")
-def original_town(tmp_path_factory: pytest.TempPathFactory) -> Path:
+@pytest.fixture(scope="module")
+def original_town(found_once) -> Path:
     """The folder of a `Town` that has just been founded. Tests work in copies of it."""
     from tests.support.sealed_town import Town
 
-    folder = tmp_path_factory.mktemp("original-town")
-    with chdir(folder):
-        Town().found()
-    return folder
+    def found(folder: Path) -> None:
+        with chdir(folder):
+            Town().found()
+
+    return found_once("original-town", found)
 
 
 @pytest.fixture(scope="module")
@@ -92,14 +93,12 @@ def town_folder(original_town: Path, tmp_path_factory: pytest.TempPathFactory) -
     return folder
 
 
-@pytest.fixture(scope="session")
-def original_network(tmp_path_factory: pytest.TempPathFactory) -> Path:
+@pytest.fixture(scope="module")
+def original_network(found_once) -> Path:
     """The same for a `Network`."""
     from tests.support.typed_network import Network
 
-    folder = tmp_path_factory.mktemp("original-network")
-    Network(folder).found()
-    return folder
+    return found_once("original-network", lambda folder: Network(folder).found())
 
 
 @pytest.fixture(scope="session", autouse=True)

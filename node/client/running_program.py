@@ -9,14 +9,12 @@ from node.client.connection import running_node
 from node.home import Home
 from node.text.i18n import _
 from node.text.notices import Notice
-from protocol.release import RELEASE
-from protocol.version import is_before
 
 _ANSWER_S: Final = 0.5  # a node that hangs must not delay the command that reports it
 
 
 def warn_if_not_restarted(home: Home) -> list[Notice]:
-    """Return a warning if the home's node is running an older program than this one."""
+    """Return a warning if the home's node is running an older build of this release."""
     if not _runs_older_program(home):
         return []
     text = _("hamkor was upgraded, but the node still runs the older version: restart the node")
@@ -25,7 +23,6 @@ def warn_if_not_restarted(home: Home) -> list[Notice]:
 
 def _runs_older_program(home: Home) -> bool:
     try:
-        program = send(running_node(home, wait_s=_ANSWER_S), ProgramRequest())
-    except HamkorError:  # it is stopped, or has a fault that the command's own request reports
+        return send(running_node(home, wait_s=_ANSWER_S), ProgramRequest())["replaced"]
+    except HamkorError:  # it is stopped, or the command's own request reports a fault or another release
         return False
-    return program["replaced"] or is_before(program["release"], RELEASE)

@@ -156,7 +156,9 @@ async def _serve(driver: Driver, signer: SigningKey, end: Timer) -> None:
     async with trio.open_nursery() as nursery:
         with trio.open_signal_receiver(*_stop_signals()) as signals:
             group, requests = open_home_to(driver.home), LiveRequests(driver)
-            await nursery.start(partial(serve_control, driver.home.socket_path, requests.answer, group=group))
+            await nursery.start(
+                partial(serve_control, driver.home.socket_path, requests.answer, requests.refused, group=group)
+            )
             nursery.start_soon(driver.commits)
             nursery.start_soon(driver.timers)
             nursery.start_soon(driver.services.keep_running, "index", driver.indexing.run)

@@ -5,8 +5,7 @@
 | owes an answer, and is silent for `ping_after_ms`   | it is pinged                                       |
 | owes an answer, and is silent for `silent_after_ms` | it is closed                                       |
 | owes nothing, and nothing comes for `rest_ms`       | it is pinged: routers forget a link that is silent |
-| brings a large message, and was sent nothing lately | its last `ack` is repeated: older nodes end a link |
-|                                                     | on which they send for long and hear nothing       |
+| brings a large message, and was sent nothing lately | its last `ack` is repeated, so the sender hears us |
 
 Any received byte is a sign of life. So is the other machine's accepting our bytes.
 """

@@ -35,13 +35,13 @@ DAYS_LATER = 460
 MARKED_RECORDS, CASE_RECORDS, DEPARTURES, UPDATES = 600, 500, 20, 40
 _MONTHS = 12
 _TYPES = ("alert", "asset", "case", "evidence", "intel", "operation", "rfi", "sop")
-_real_time_ns = time.time_ns
 
 
 @contextmanager
 def days_from_now(days: float) -> Iterator[None]:
     """Move the clock of this process."""
-    with patch.object(time, "time_ns", lambda: _real_time_ns() + int(days * DAY_MS) * 10**6):
+    now_ns = time.time_ns
+    with patch.object(time, "time_ns", lambda: now_ns() + int(days * DAY_MS) * 10**6):
         yield
 
 

@@ -1,4 +1,4 @@
-"""Lets a release fill two homes, and keeps them with the answers that it gave: `python -m tests.compat.freeze 0.9.0`.
+"""Lets a release fill two homes, and keeps them with the answers that it gave: `python -m tests.compat.freeze 0.10.0`.
 
 Run it once for each release, after adding that to RELEASES. `test_frozen_releases.py` opens what it has kept.
 """
@@ -20,6 +20,10 @@ NODE = "--agency scc --listen /ip4/127.0.0.1/tcp/4091 --no-passphrase"
 SEIZURE = "seized_at=2026-03-14T22:40:00+05:00 region=UZ-SU vehicles[0]=01A777BC"
 HEROIN = "items[0].substance=heroin items[0].amount=2 items[0].unit=kg items[0].form=powder"
 TABLE = "Name,Note\nDenov,a\nDenov,a\nOybek,b\n"
+EDITIONS = {
+    "register.csv": "No,Plate,Make\n1,01A401AA,MAN\n2,01A402AA,DAF\n3,01A403AA,Volvo\n",
+    "next-register.csv": "No,Plate,Make\n1,01A401AA,MAN\n2,01A402AA,Scania\n",
+}
 # Each line has the first release that types it, and perhaps the last. NAME = keeps the id that it has written.
 HISTORY = f"""
 0.1.0        agency new scc --title Customs --key scc.key --kdf interactive
@@ -34,7 +38,8 @@ HISTORY = f"""
 0.1.0        invite -o post.inv
 0.1.0        seizure = add seizure {SEIZURE} {HEROIN} --key t.key
 0.1.0        comment {{seizure}} Termiz --key t.key
-0.1.0        amend {{seizure}} place=Sariosiyo --key t.key
+0.1.0-0.9.0  amend {{seizure}} place=Sariosiyo --key t.key
+0.10.0       fix {{seizure}} place=Sariosiyo --key t.key
 0.1.0        attach {{seizure}} table.csv --key t.key
 0.1.0        exhibit = add evidence exhibit_no=E-17 object=packets seal_no=A1 net_mass_g=100 --key t.key
 0.1.0        evidence give {{exhibit}} --to imt-4 --seal A1 --mass 100 --key t.key
@@ -44,7 +49,8 @@ HISTORY = f"""
 0.1.0        add case title=Marked handling.tlp=AMBER --key t.key
 0.1.0        mistake = add case title=Mistake --key t.key
 0.1.0        retract {{mistake}} mistaken --key t.key
-0.1.0        import-csv table.csv --type case --map table.toml --key t.key
+0.1.0-0.9.0  import-csv table.csv --type case --map table.toml --key t.key
+0.10.0       import table.csv --type case --map table.toml --yes --key t.key
 0.1.0        void = add case title=Void --key u.key
 0.1.9        sealed = add case title=Shamol --to scc-hq --yes --key t.key
 0.1.9        erased = add case title=Xato --key t.key
@@ -73,6 +79,9 @@ HISTORY = f"""
 0.7.0        step {{case}} transfer to=imt-4 reason=investigation --key t.key
 0.9.0        evidence record {{exhibit}} --what sampled --seal A2 --mass 90 --used 10 --key a.key
 0.9.0        add case title=Own own.КУСП=0045 --key t.key
+0.10.0       import register.csv --type vehicle --map register.toml --yes --key t.key
+0.10.0       import next-register.csv --type vehicle --map register.toml --whole --yes --key t.key
+0.10.0       tag --where type:vehicle --add checked --expect 2 --yes --key t.key
 0.1.0        prove {{seizure}} --partial -o seizure.proof
 0.2.0        stick usb
 0.3.0        backup backups --why backup
@@ -110,6 +119,9 @@ def freeze(version):
         (folder / "usb").mkdir(parents=True)
         (folder / "table.csv").write_text(TABLE)
         (folder / "table.toml").write_text('[fields]\ntitle = "Name"\n')
+        (folder / "register.toml").write_text('[options]\nkey = "No"\n[fields]\nplate = "Plate"\nmake = "Make"\n')
+        for name, text in EDITIONS.items():
+            (folder / name).write_text(text)
         program = released_program(Path(scratch), RELEASES[version])
         subprocess.run(
             [sys.executable, "-c", _RUN, str(FOLDER.parent), PASSPHRASE, version],

@@ -35,6 +35,9 @@ def read_answers(run, version):
         answers["is_watched"] = "01B204CA" in json.dumps(ask(run, "hits --key t.key"))
     if is_since("0.3.0"):
         answers["wanted"] = sorted(target["value"] for target in ask(run, "wanted")["targets"])
+    if is_since("0.10.0"):
+        answers["vehicles"] = {hit["id"]: hit["fields"] for hit in ask(run, "find type:vehicle tag:checked")["hits"]}
+        answers["editions"] = ask(run, "import --list --key t.key")
     return answers
 
 

@@ -33,7 +33,7 @@ def frozen(request, tmp_path):
     for path in tmp_path.rglob("*.key.mark"):  # a key that was copied signs nothing until its mark is renewed
         mark = Mark.open(path, read_owner(path.with_suffix("")).public)
         mark.adopt(0 if mark.seq is None else mark.seq + 1, mark.id)
-    with chdir(tmp_path), days_from_now((said["frozen_at"] - time.time()) / 86400 + 1):
+    with chdir(tmp_path), days_from_now((said["frozen_at"] - time.time_ns() / 10**9) / 86400 + 1):
         yield said | {"version": request.param}
 
 

@@ -103,7 +103,7 @@ def test_either_dials_the_other_and_nobody_is_blamed(two: Cluster, dialler: int)
         ]
         assert told["strangers"] == []
     [peer] = new.ask("peers")["peers"]
-    assert peer["program"].startswith("hamkor 0.9.0")
+    assert peer["program"].startswith("hamkor 0.10.0")
     until(lambda: new.status()["programs"] == {peer["program"]: 1, THIS.program: 1}, "its own version")
     until(lambda: "version" in [row["kind"] for row in old.ask("log", limit=1000)["entries"]], "it is carried")
 

@@ -11,19 +11,15 @@ from pathlib import Path
 import pytest
 
 import hamkor
-from keys.keyfile import read_owner
 from ledger.search.sqlite.projection import SCHEMA_VERSION
-from node.api.calls.auditing import KnowledgeRequest
-from node.api.request import send
 from node.cli.parsing.reading_commands import READING
-from node.client import open_node
 from node.home import Home, open_home
 from node.home.layout import is_alive
 from tests.support.cluster import until
 from tests.support.page_world import serving_home
 from tests.support.paths import ROOT
 from tests.support.released import released_program
-from tests.support.sealed_town import PASSPHRASE, Town
+from tests.support.sealed_town import Town
 from tests.support.sealed_town import town as town
 
 pytestmark = [pytest.mark.live, pytest.mark.medium]
@@ -61,6 +57,13 @@ def node_of(program: Path):
             node.terminate()
 
 
+def run_released(program: Path, line: str) -> int:
+    command = [sys.executable, "-m", "node.cli", "--home", "mia-hq", *shlex.split(line)]
+    return subprocess.run(
+        command, env=os.environ | {"PYTHONPATH": str(program)}, capture_output=True, check=False
+    ).returncode
+
+
 def check_new_alert_is_listed(town: Town):
     town.ok("alert send --to mia-hq --target 01B204CA Stop --yes", "Karimov")
     until(lambda: "01B204CA" in town.run("wanted")[1], "the alert is listed", poll_s=0.5)
@@ -77,47 +80,33 @@ def test_every_reading_command_and_the_library_leave_the_index_of_the_previous_r
     town.ok("add vehicle plate=01A777BC", "Karimov")
     Path("usb").mkdir()
     with node_of(previous):
-        assert town.json("find Denov " + WHY)["hits"]
+        until(lambda: run_released(previous, f"find Denov {WHY}") == 0, "the index is built")
         index = identify_index()
         lines = [f"{name} {words}" for name in sorted(READING) for words in ARGUMENTS.get(name, [""])]
         for line in (*lines, *ALSO_READING):
-            _status, _answer, notes = town.run(line.format(case=case), "Karimov" if line.startswith("find") else "")
+            status, _answer, notes = town.run(line.format(case=case), "Karimov" if line.startswith("find") else "")
             assert "should not happen" not in notes, line
-            assert notes.count(NOT_RESTARTED) == 1, line
+            assert status == 0 or notes.count(NOT_RESTARTED) == 1, (line, notes)
             assert identify_index() == index, line
-        assert "01A777BC" in Path("all.csv").read_text()
-        assert Path("proof").exists()
-        assert "a bundle; marked records in it: 1" in town.run(f"consultations {case} {WHY} --limit 50")[1]
-
-        client = hamkor.Client("mia-hq", why="case 7")
-        assert client.find("01A777BC")
-        assert client.get(case)
-        client.stats(), [*client.changes()], [*client.wanted()]
-        with pytest.raises(hamkor.Error, match="attest"):  # no other agency's node runs
-            client.prove(case, "second proof", wait_s=0)
-        assert identify_index() == index
-        check_new_alert_is_listed(town)
+        assert not [path for path in ("all.csv", "all.bundle", "proof") if Path(path).exists()], "nothing was logged"
+        with pytest.raises(hamkor.UnavailableError, match=NOT_RESTARTED):
+            hamkor.Client("mia-hq").find("01A777BC")
 
 
-def test_node_rebuilds_the_index_that_a_released_command_has_replaced(town, previous):
+def test_node_keeps_its_index_when_a_released_command_reads_its_store(town, previous):
     with node_of(ROOT):
         town.ok("add vehicle plate=01A777BC", "Karimov")
-        command = [sys.executable, *shlex.split("-m node.cli --home mia-hq backup copies")]
-        subprocess.run(command, env=os.environ | {"PYTHONPATH": str(previous)}, check=True, capture_output=True)
+        run_released(previous, "backup copies")
         check_new_alert_is_listed(town)
-        with open_node(open_home(Path("mia-hq"))) as node:  # a request with a new argument comes wrapped
-            assert send(node, KnowledgeRequest(words="Karimov", is_name=True, person="Karimov 1979")) is not None
         assert identify_index()[0] == (SCHEMA_VERSION,)
         assert len(town.json("find 01A777BC")["hits"]) == 1
 
 
 def test_writing_commands_and_every_screen_say_that_the_last_release_still_runs(town, previous):
     with node_of(previous):
-        assert NOT_RESTARTED in town.ok("add vehicle plate=01A777BC", "Karimov")
-        assert NOT_RESTARTED in town.ok("revoke Saidov --reason left --yes", "mia")
-        assert NOT_RESTARTED in town.refused("revoke Nobody --reason left --yes", "mia")
+        assert NOT_RESTARTED in town.refused("add vehicle plate=01A777BC", "Karimov")
+        assert NOT_RESTARTED in town.refused("revoke Saidov --reason left --yes", "mia")
         key = Path("Karimov.key").resolve()
         with serving_home(open_home(Path("mia-hq").resolve()), key, Path.cwd()) as served:
-            served.window.send("/enter", {"officer": read_owner(key).public.hex(), ":passphrase": PASSPHRASE})
             for path in ("/", "/new/alert", "/board", "/network"):
                 assert NOT_RESTARTED in served.window.request("GET", path).text, path

@@ -1,12 +1,11 @@
-"""All that releases from 7219bace on offered to programs still works, on homes that their own code has filled.
+"""Today's program gives the answers of the last release, on homes that the code of that release has filled.
 
-The homes hold what the first of them added: reader lists, shared records, hit entries and a file on a USB drive.
+The homes hold reader lists, shared records, hit entries and a file on a USB drive.
 """
 
 import json
 import os
 import re
-import shlex
 import subprocess
 import sys
 from functools import cache
@@ -14,7 +13,6 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.cluster import until
 from tests.support.paths import ROOT
 from tests.support.released import released_program, without_additions
 
@@ -31,7 +29,7 @@ for line in json.load(sys.stdin):
     words = shlex.split(line.format(*(answer.get("ids", [""])[0] for answer in outputs[::-1])))
     if "--key" in words or "--kdf" in words:
         source, sink = os.pipe()
-        os.write(sink, b"secret\\n" * 2)
+        os.write(sink, b"a long secret\\n" * 2)
         words += ["--passphrase-fd", str(source)]
     with contextlib.redirect_stdout(io.StringIO()) as output:
         status = main([*([] if "--home" in words else ["--home", "hq"]), *words, "--json"])
@@ -89,9 +87,9 @@ print(json.dumps(answers, default=bytes.hex))
 """
 LIST_REQUESTS = """
 import json
-from node.api.table import REQUESTS, TABLE
+from node.api.table import load_all_specs
 
-print(json.dumps({"REQUESTS": list(REQUESTS), "TABLE": list(TABLE)}))
+print(json.dumps([op for op, spec in load_all_specs().items() if spec.answered_in]))
 """
 ARGUMENTS = {
     **dict.fromkeys(("show", "history", "record", "erasure", "receipts"), "prefix"),
@@ -101,19 +99,8 @@ ARGUMENTS = {
     "records": "type", "who": "name", "waiting": "unit", "cannot": "can keys", "moves": "record",
     "news": "after", "seizure_facts": "days", "prepare": "key", "stats": "by",
 }  # fmt: skip
-# A program that imports must be restarted, as the changelog says. The last two served only nodes before 0.8.0.
-REPLACED = {"imported", "imported_by_0_1", "imported_records", "import_notes", "sealed_records", "plain_records"}
 NEED_MORE = {"signed", "void"}  # asked without what they need, so both must refuse alike
 VARYING = {"now_ms", "free_bytes", "room_bytes", "disk", "program", "programs"}
-VARYING |= {"is_cut", "has_all_counts"}  # the release sent these constants for older programs, and read neither
-REWORDED_NOTES = {  # patterns of the release's sentences about entries, and today's wording
-    "says who reads a compartment": "defines who can read a compartment",
-    "changes who reads a compartment": "changes who can read a compartment",
-    "hands keys of a compartment to its readers": "gives a compartment's keys to its readers",
-    r"hands the sealed record (\S+) on to more readers": r"shares the sealed record \1 with more readers",
-    "hands on what was added to the sealed record": "shares the additions to the sealed record",
-    "of hit or no hit;": "part of a hit/no-hit check;",
-}
 
 
 def run_program(source: Path, folder: Path, program: str, given: object = None) -> str:
@@ -137,14 +124,6 @@ def stable(answer):
     return [stable(value) for value in answer] if isinstance(answer, list) else answer
 
 
-def with_reworded_notes(answer):
-    """Return an answer of the release with today's wording in its sentences for people."""
-    text = json.dumps(answer)
-    for old, new in REWORDED_NOTES.items():
-        text = re.sub(old, new, text)
-    return json.loads(text)
-
-
 @pytest.fixture(scope="module")
 def release(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return released_program(tmp_path_factory.getbasetemp())
@@ -159,13 +138,13 @@ def homes(release: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 @cache
-def request_names(source: Path) -> dict[str, list[str]]:
-    """Return the names in each of a program's two tables of requests."""
+def request_names(source: Path) -> list[str]:
+    """Return the requests that a program answers from a ledger and its index."""
     return json.loads(run_program(source, source, LIST_REQUESTS))
 
 
 def ask_everything(source: Path, release: Path, homes: Path) -> dict:
-    requests = {op: ARGUMENTS.get(op, "") for op in request_names(release)["REQUESTS"] if op not in REPLACED}
+    requests = {op: ARGUMENTS.get(op, "") for op in request_names(release)}
     return stable(json.loads(run_program(source, homes, ASK_EVERYTHING, requests)))
 
 
@@ -174,7 +153,7 @@ def test_every_request_gets_the_answer_that_the_release_gave(release: Path, home
     then = ask_everything(release, release, homes)
     assert {op for op, answer in then.items() if isinstance(answer, dict) and "refused" in answer} <= NEED_MORE
     assert len(then["find"]["hits"]) == len(then["alerts"]["rows"]) == len(then["moves"]) == 1
-    assert without_additions(ask_everything(ROOT, release, homes), then) == with_reworded_notes(then)
+    assert without_additions(ask_everything(ROOT, release, homes), then) == then
 
 
 @pytest.mark.medium
@@ -197,34 +176,6 @@ def test_lists_shared_records_and_targets_read_as_they_did(release: Path, homes:
 @pytest.mark.medium
 def test_usb_drive_and_example_programs_of_the_release_work(release: Path, homes: Path) -> None:
     type_commands(ROOT, homes, "--home imt-4 stick usb", "export ledger.bundle")
-    (manual,) = [*release.glob("node/programs.md"), *release.glob("docs/api.md")]
-    examples = re.findall(r"```python\n(.*?)```", manual.read_text(), re.DOTALL)
-    if (release / "node/library").exists():  # `test_library.py` tries the calls that write
-        (totals,) = [example for example in examples if ".stats(" in example]
-        assert run_program(ROOT, homes, totals).startswith("2026-03 1 2000\n")
-        return
-    finding, auditing = examples
-    assert "Tosheva" in run_program(ROOT, homes, finding)
-    assert run_program(ROOT, homes, auditing) == run_program(release, homes, auditing)
-
-
-@pytest.mark.medium
-@pytest.mark.parametrize("daemon_is_released", [False, True])
-def test_client_and_daemon_of_different_releases_understand_each_other(release, homes, daemon_is_released) -> None:
-    source = release if daemon_is_released else ROOT
-    command = [sys.executable, *shlex.split("-m node.cli --home hq run")]
-    with subprocess.Popen(command, cwd=homes, env=os.environ | {"PYTHONPATH": str(source)}) as daemon:
-        try:
-            until((homes / "hq/control.sock").exists, "the node listens")
-
-            def both_get_the_same() -> bool:  # the node's own first entries may arrive between the two
-                old, new = (ask_everything(client, release, homes) for client in (release, ROOT))
-                assert old.pop("status").keys() == new.pop("status").keys()
-                return old == new
-
-            until(both_get_the_same, "the same answers")
-            if daemon_is_released:  # it does not know the request by which today's export selects
-                (table,) = type_commands(ROOT, homes, "export table.jsonl type:seizure")
-                assert table["records"] == 1
-        finally:
-            daemon.terminate()
+    examples = re.findall(r"```python\n(.*?)```", (release / "docs/api.md").read_text(), re.DOTALL)
+    (totals,) = [example for example in examples if ".stats(" in example]  # `test_library.py` tries those that write
+    assert run_program(ROOT, homes, totals).startswith("2026-03 1 2000\n")

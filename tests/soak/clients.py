@@ -2,6 +2,7 @@
 
 import socket
 
+from node.api.same_program import with_release
 from node.home.layout import socket_address
 from protocol.codec import encode
 from tests.support.cluster import Node
@@ -16,7 +17,7 @@ def stall(node: Node) -> list[socket.socket]:
             client.connect(address)
         if not clients:
             client.shutdown(socket.SHUT_RD)
-        raw = encode(request | {"follow": True})
+        raw = encode(with_release(request | {"follow": True}))
         client.sendall(len(raw).to_bytes(4, "big") + raw)
         clients.append(client)
     return clients

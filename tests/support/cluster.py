@@ -33,6 +33,7 @@ from protocol.frame import Run
 from protocol.frame import sign_run as sign_drafts
 from tests.support.forked import Forked
 from tests.support.ports import free_ports
+from tests.support.released import ask_released_node, is_released
 
 CHEAP = KdfCost(1, 8192)
 HANGS_S = 120.0  # whoever has not done it by then never will, on the slowest machine too
@@ -119,6 +120,8 @@ class Node:
 
     def ask(self, op: str, **fields: Value) -> Value:
         """One request on its control socket."""
+        if is_released(self.program):
+            return ask_released_node(self.home, op, **fields)
         return request(self.home.socket_path, {"op": op, **fields})
 
     def status(self) -> dict[str, Value]:

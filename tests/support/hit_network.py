@@ -3,6 +3,8 @@
 import contextlib
 import io
 import json
+import subprocess
+import sys
 from contextlib import closing
 from pathlib import Path
 from typing import Any
@@ -93,9 +95,15 @@ class HitNetwork:
 
     def run(self, at: str, by: str, *words: object) -> tuple[int, str]:
         """Exit status and all that is printed, of a command at a node with somebody's key."""
+        arguments = ["--home", str(self.folder / at), *map(str, words), "--key", str(self.key(by))]
+        if program := self.nodes[at].program:  # a node serves only commands of its own release
+            command = [sys.executable, "-m", "node.cli", *arguments]
+            output = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
+            done = subprocess.run(command, cwd=program, stdin=subprocess.DEVNULL, check=False, **output)
+            return done.returncode, done.stdout
         out = io.StringIO()
         with contextlib.redirect_stdout(out), contextlib.redirect_stderr(out):
-            status = main(["--home", str(self.folder / at), *map(str, words), "--key", str(self.key(by))])
+            status = main(arguments)
         return status, out.getvalue()
 
     def json(self, at: str, by: str, *words: object) -> Any:

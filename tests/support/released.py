@@ -7,6 +7,7 @@ cluster.nodes[1].program = released                             # a node of a cl
 import io
 import os
 import shutil
+import socket
 import subprocess
 import sys
 import zipfile
@@ -15,7 +16,11 @@ from pathlib import Path
 
 import pytest
 
+from keys.errors import BusyError
+from node.api.errors import error_from_value
+from node.api.framing import framed, read_message
 from node.home import Home
+from node.home.layout import socket_address
 from tests.support.paths import ROOT
 
 RELEASES = {
@@ -29,8 +34,13 @@ RELEASES = {
     "0.7.0": "77da6ddc",
     "0.8.0": "9ccbe448",
     "0.9.0": "f52945c3",
+    "0.10.0": "5c8767e5",
 }
 LAST_RELEASE = [*RELEASES.values()][-1]
+
+
+def is_released(program: Path | None) -> bool:
+    return program is not None and program.name.startswith("released-")
 
 
 def released_program(folder: Path, commit: str = LAST_RELEASE) -> Path:
@@ -55,6 +65,20 @@ def released_program(folder: Path, commit: str = LAST_RELEASE) -> Path:
     with suppress(OSError):  # another worker was quicker
         unpacked.rename(program)
     return program
+
+
+def ask_released_node(home: Home, op: str, **fields):
+    """Ask a running node of the last release, which refuses today's client."""
+    with socket.socket(socket.AF_UNIX) as stream, socket_address(home.socket_path) as address:
+        try:
+            stream.connect(address)
+            stream.sendall(framed({"op": op, **fields}))
+            answer = read_message(stream.recv)
+        except (OSError, EOFError) as error:
+            raise BusyError("the released node does not answer") from error
+    if "error" in answer:
+        raise error_from_value(answer["error"])
+    return answer["ok"]
 
 
 def released_store(program: Path, home: Home, *bundles: Path) -> None:

@@ -85,7 +85,6 @@ class UnitsRequest(NodeRequest[list[UnitRow]]):
     op = "units"
     spec = RequestSpec(answered_in="members.members", index=False, no_join=NO_RECORDS)
     former: Truthy = False  # also those at which nobody serves any more
-    with_programs: bool = False  # 0.9.0 sends it, and does without an answer
 
 
 class OutdatedNode(Author):

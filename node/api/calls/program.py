@@ -1,4 +1,4 @@
-"""The request by which a command learns which program the running node is."""
+"""The request by which a command learns whether the running node was restarted since an upgrade."""
 
 from typing import TypedDict
 
@@ -7,12 +7,11 @@ from node.api.table import NO_RECORDS, RequestSpec
 
 
 class ProgramAnswer(TypedDict):
-    release: str
     replaced: bool  # its files have changed since it started, as in an upgrade within one release
 
 
 class ProgramRequest(NodeRequest[ProgramAnswer]):
-    """Ask a running node for its release."""
+    """Ask a running node whether it still runs the installed program."""
 
     op = "program"
     spec = RequestSpec(action=True, no_join=NO_RECORDS)

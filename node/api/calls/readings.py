@@ -51,7 +51,6 @@ class ConsultationsAnswer(SealedCoverage):
     pending: list[ReadingRow]  # in this node's journal, and not entries yet; the latest, oldest first
     pending_total: NotRequired[int]  # if those are not all
     total: int
-    lists_exports: NotRequired[bool]  # with `about`; without it, a running page of 0.9.0 warns
     is_known: NotRequired[bool]  # with `about`: it names an entry or a key
 
 

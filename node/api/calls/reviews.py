@@ -30,7 +30,6 @@ class ReviewAnswer(SealedCoverage):
     now_ms: int
     months: dict[str, int]  # the default term of each type
     said: list[ReviewTermRow]
-    lists_lapsed: NotRequired[bool]  # with `lapsing`; without it, a running page of 0.9.0 warns
     would_close: NotRequired[int]  # with `term_type`
     would_open: NotRequired[int]  # likewise
 

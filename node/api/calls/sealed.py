@@ -39,7 +39,7 @@ class ActsRequest(NodeRequest[ActsAnswer]):
 class SealedAnswer(TypedDict):
     rows: list[list[Any]]  # [arrival, whether it is disputed, header, signature, body]
     cursor: int | None  # pass this to get the next page; None after the last one
-    places: NotRequired[list[SignedRow]]  # headers of the entries that these keys name (SPEC.md 13.5); not from 0.2
+    places: NotRequired[list[SignedRow]]  # headers of the entries that these keys name (SPEC.md 13.5)
     # [key, first seq, id of the certificate, unit] for the authors who have several certificates (SPEC.md 11.3)
     postings: NotRequired[list[list[Any]]]
     mentions: NotRequired[list[list[bytes]]]  # [key, its `MENTION`s] for the authors who are or were coordinators

@@ -132,6 +132,13 @@ class LedgerStatus(TypedDict):
     crowded: NotRequired[list[str]]  # the agencies of those logs
 
 
+class RefusedProgram(TypedDict):
+    """An account that keeps asking with a program of another release."""
+
+    account: str
+    pid: int  # of the process that asked last
+
+
 class StatusAnswer(LedgerStatus):
     running: bool
     peers: int
@@ -155,6 +162,7 @@ class StatusAnswer(LedgerStatus):
     unlinked: NotRequired[list[str]]  # the agencies with which it does not link
     cut_off_ms: NotRequired[int | None]  # since when it has had no link, if that is more than a day ago
     refused_by: NotRequired[list[str]]  # if it has no link: the nodes that answer, and turn its key away
+    refused_programs: NotRequired[list[RefusedProgram]]
     not_heard: NotRequired[list[SilentNode]]
     far: NotRequired[int]  # nodes that it reaches only through others
     coming: NotRequired[IncomingEntries | None]

@@ -5,7 +5,6 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from shlex import quote
 
-from keys.errors import UsageError
 from ledger.records.field_values import decimal
 from ledger.records.holder_statements import LATER
 from ledger.search.language.findings import confirms, read_finding
@@ -19,7 +18,6 @@ from node.app.core.session import Session
 from node.app.forms.substances import read_drug
 from node.app.reading.linked import RecordLookup, load_linked
 from node.client import Node
-from node.client.running_program import warn_if_not_restarted
 from node.text.holder_statements import describe_outsider
 from node.text.i18n import _, language
 from node.text.labels import value_text
@@ -142,13 +140,7 @@ def find_contradictions(session: Session, node: Node, seizure: ShowAnswer) -> li
 def load_exhibits_of(session: Session, node: Node, seizure: ShowAnswer) -> Sequence[ExhibitRow]:
     if seizure["type"] != "seizure" or seizure.get("masked") or "links" not in seizure:
         return []
-    try:
-        exhibit_ids = find_exhibit_ids(session, node, seizure)
-    except UsageError:  # the first releases refuse this search, and every command says to restart such a node
-        if not warn_if_not_restarted(session.home):
-            raise
-        return []
-    return load_exhibits(session, node, exhibit_ids)
+    return load_exhibits(session, node, find_exhibit_ids(session, node, seizure))
 
 
 @contextmanager

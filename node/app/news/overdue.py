@@ -2,7 +2,6 @@
 
 from node.api.calls.overdue import OverdueAnswer, OverdueRequest
 from node.api.calls.states import StateRow
-from node.api.errors import UnknownRequestError
 from node.api.incomplete import Claim
 from node.api.request import send
 from node.app.core.session import Session
@@ -19,11 +18,8 @@ def load_overdue(session: Session, node: Node, limit: int | None) -> OverdueAnsw
 
 def count_overdue(node: Node) -> int:
     """Return the number for a first screen, which reads no marked record."""
-    try:
-        with node.coverage.unchanged():
-            return send(node, OverdueRequest(limit=0))["total"]
-    except UnknownRequestError:  # the screen says that the node must be restarted, and must still show its alerts
-        return 0
+    with node.coverage.unchanged():
+        return send(node, OverdueRequest(limit=0))["total"]
 
 
 def describe_overdue(row: StateRow) -> str:

@@ -28,15 +28,16 @@ class Caller:
 
     name: str
     own: bool
+    pid: int
 
 
 def caller(client: trio.socket.SocketType, group: int | None) -> Caller | None:
     """Identify the caller. Return None unless it is the node's own account, root or a member of `group`."""
-    _, uid, gid = struct.unpack("3i", client.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, struct.calcsize("3i")))
+    pid, uid, gid = struct.unpack("3i", client.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, struct.calcsize("3i")))
     own = uid in (os.getuid(), 0)
     if not own and group not in (gid, *_read_peer_groups(client)):
         return None
-    return Caller(account_name(uid), own)
+    return Caller(account_name(uid), own, pid)
 
 
 def _read_peer_groups(client: trio.socket.SocketType) -> tuple[int, ...]:

@@ -3,7 +3,7 @@
 Messages are framed by `node/api/framing.py`. A request is {"op": name, ...}. The replies are {"item": value} any number
 of times, and then {"ok": value} or {"error": {"kind", "message"}}. An error has a "reason" if an entry was not
 admitted. "ok" comes with "behind" or "coming" if not everything was searched (`node/api/incomplete.py`). `access.py`
-decides who is served. A request with new arguments comes wrapped (`node/api/known_arguments.py`).
+decides who is served. A request also names its release (`node/api/same_program.py`).
 """
 
 import os
@@ -15,18 +15,20 @@ from typing import Final
 
 import trio
 
-from keys.errors import BusyError, FormatError, HamkorError, LocalError
+from keys.errors import BusyError, FormatError, HamkorError, LocalError, OtherReleaseError
 from node.api.arguments import Request
 from node.api.errors import error_value
 from node.api.framing import REQUEST_BYTES_MAX, MessageReader, framed
 from node.api.incomplete import Partial
-from node.api.known_arguments import unwrap_request
+from node.api.same_program import check_arguments, without_release
 from node.api.table import spec_of
 from node.daemon.control.access import Caller, caller, give_to_group
+from node.daemon.control.refused_programs import RefusedPrograms
 from node.daemon.support.supervisor import report_failure
 from node.home.layout import socket_address
 from node.requests.backend import SendItems
 from node.system.accounts import account_name
+from node.system.clock import mono_ns
 from protocol.codec import Value
 
 _CLIENTS_MAX: Final = 64
@@ -42,6 +44,7 @@ class _ClientGoneError(Exception):
 async def serve_control(
     path: Path,
     answer: Answer,
+    refused: RefusedPrograms,
     *,
     group: int | None = None,
     task_status: "trio.TaskStatus[None]" = trio.TASK_STATUS_IGNORED,
@@ -57,7 +60,7 @@ async def serve_control(
         async with limit:
             try:
                 if (account := caller(stream.socket, group)) is not None:
-                    await _serve_client(stream, answer, account)
+                    await _serve_client(stream, answer, account, refused)
             except _ClientGoneError, trio.BrokenResourceError, trio.ClosedResourceError, FormatError:
                 return  # the client has gone or does not speak this protocol, so no error can be sent
             except Exception as error:
@@ -89,7 +92,7 @@ def _listen(path: Path, group: int | None) -> trio.socket.SocketType:
     return trio.socket.from_stdlib_socket(raw)
 
 
-async def _serve_client(stream: trio.SocketStream, answer: Answer, account: Caller) -> None:
+async def _serve_client(stream: trio.SocketStream, answer: Answer, account: Caller, refused: RefusedPrograms) -> None:
     """Answer a client's requests one after another, until it disconnects."""
     reader = MessageReader(REQUEST_BYTES_MAX)
     while True:
@@ -101,8 +104,9 @@ async def _serve_client(stream: trio.SocketStream, answer: Answer, account: Call
             await _send(stream, *({"item": streamed} for streamed in items))
 
         try:
-            request = unwrap_request(request)
+            request = without_release(request)
             row = spec_of(request["op"])
+            check_arguments(request)
             if row.operating:
                 _require_own_account(account)
             answering = answer({**request, "user": account.name}, send_items)
@@ -113,6 +117,8 @@ async def _serve_client(stream: trio.SocketStream, answer: Answer, account: Call
             else:
                 await _send(stream, {"ok": outcome})
         except HamkorError as error:
+            if isinstance(error, OtherReleaseError):
+                refused.add(account, mono_ns())
             await _send(stream, {"error": error_value(error)})
         except _ClientGoneError:
             raise

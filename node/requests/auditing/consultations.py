@@ -56,7 +56,6 @@ def consultations(sources: Sources, request: ConsultationsRequest) -> Consultati
     if pending_total > len(pending):
         answer["pending_total"] = pending_total
     if about:
-        answer["lists_exports"] = True
         answer["is_known"] = bool(record or officers or (_is_id(about) and sources.ledger.ids_with(about.lower())))
     return answer
 

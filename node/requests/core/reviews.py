@@ -68,7 +68,7 @@ class Reviews:
             term = Term(request.term_months, request.term_closed_days)
             counts = self._search.count_changed_by(term, now_ms, agency, request.term_type)
             answer["would_close"], answer["would_open"] = counts
-        return {**answer, "lists_lapsed": True} if request.lapsing else answer
+        return answer
 
     def _lapsing_rows(self, agency: str, now_ms: int) -> Iterator[ReviewRow]:
         """Yield the alerts that searches leave out now or within a month, unless they have ended or will by then.

@@ -194,6 +194,15 @@ def _explain_refusal(answer: StatusAnswer) -> _Lines:
     yield _("REFUSED"), Notice(text.format(names=", ".join(answer["refused_by"])), _("ask your agency's admin"))
 
 
+def _explain_refused_programs(answer: StatusAnswer) -> _Lines:
+    text = _(
+        "a program of another release keeps asking, and is refused (account {account}, process {pid}). If it is a "
+        "camera or a pager, it learns of no new alert"
+    )
+    for program in answer["refused_programs"]:
+        yield _("OUTDATED"), Notice(text.format(**program), _("give it this node's release of hamkor, and restart it"))
+
+
 def _explain_void_records(answer: StatusAnswer) -> _Lines:
     if (void := answer["void_records"]) is None:
         return
@@ -347,6 +356,7 @@ FACTS: Final = (
     ),
     StatusFact("clock", alarm=lambda answer: is_clock_wrong(answer["clock"]), trouble=clock_rows),
     StatusFact("refused_by", alarm=True, trouble=_explain_refusal),
+    StatusFact("refused_programs", alarm=True, trouble=_explain_refused_programs),
     StatusFact("cut_off_ms", alarm=True, trouble=_explain_cut_off),
     StatusFact("open_forks", alarm=True, trouble=_explain_open_forks),
     StatusFact("capped_logs", alarm=needs_new_key, trouble=capped_in_use, detail=capped_before),

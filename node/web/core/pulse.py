@@ -4,7 +4,7 @@ from collections.abc import Callable
 from time import sleep
 from typing import Final
 
-from keys.errors import BusyError, HamkorError
+from keys.errors import BusyError, HamkorError, OtherReleaseError
 from node.api.calls.members import AgenciesRequest
 from node.client.connection import request
 from node.home import Home
@@ -36,11 +36,13 @@ def _hangs(find_home: Callable[[], Home]) -> bool:
         return False
     try:
         request(home.socket_path, AgenciesRequest().as_map(), ANSWER_S)  # which does not wait for the index
+    except OtherReleaseError:  # a refusal is an answer
+        return False
     except BusyError:
         if not is_alive(home):
             return False
         sleep(PAUSE_S / 10)  # a node that is just ending has closed its socket, but still holds its lock
         return is_alive(home)
-    except HamkorError:  # a refusal is an answer
+    except HamkorError:  # so is any other
         return False
     return False

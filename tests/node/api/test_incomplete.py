@@ -4,7 +4,6 @@ from dataclasses import fields
 
 import pytest
 
-from node.api.errors import UnknownRequestError
 from node.api.incomplete import REASONS, Claim, Coverage, Partial, depends_on_coming, with_lacking, with_missing
 
 NOTES = {
@@ -40,8 +39,6 @@ def doubting(reason):
         coverage.add_notes({reason: NOTES[reason]})
     elif reason == "unlogged":
         coverage.add_notes({"no_room_to_log": {"count": 2}})
-    elif reason == "unanswered":
-        coverage.add_refusal("transfers", UnknownRequestError("unknown request"))
     elif reason in ANSWERS:
         coverage.add_answer("find", dict(ANSWERS[reason]))
     else:

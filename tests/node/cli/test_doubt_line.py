@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from keys.errors import UsageError
+from keys.errors import OtherReleaseError, UsageError
 from ledger.search.reviews import day_of
 from node.api.calls.search import WatchRequest
-from node.api.errors import UnknownRequestError, error_from_value, error_value
+from node.api.errors import error_from_value, error_value
 from node.api.incomplete import REASONS, Claim, Coverage
 from node.api.request import follow
 from node.app.core.session import Session
@@ -146,5 +146,5 @@ def test_a_stream_names_a_reason_once_each_time_that_it_appears(capsys: pytest.C
 
 def test_only_an_unknown_request_may_be_taken_for_an_older_node() -> None:
     unknown = UsageError("unknown request 'news'; command line and node differ in version")
-    assert isinstance(error_from_value(error_value(unknown)), UnknownRequestError)
-    assert not isinstance(error_from_value(error_value(UsageError("the signature is wrong"))), UnknownRequestError)
+    assert isinstance(error_from_value(error_value(unknown)), OtherReleaseError)
+    assert not isinstance(error_from_value(error_value(UsageError("the signature is wrong"))), OtherReleaseError)

@@ -25,7 +25,7 @@ HEAVY = (
     "lmdb",
     "sqlite3",
     "msgpack",
-    "compression.zstd",
+    "protocol.zstd_frame",
     "node.engine",
     "importlib.metadata",
 )
@@ -259,7 +259,7 @@ def test_find_loads_neither_the_ledger_nor_its_index() -> None:
         "ledger.authority.evaluate",
         "protocol.acts",
         "protocol.body",
-        "compression.zstd",
+        "protocol.zstd_frame",
     }
     heavy |= {"protocol.charter", "protocol.entry"}
     code = f"import sys, node.cli.commands.read.find; print({heavy} & set(sys.modules))"

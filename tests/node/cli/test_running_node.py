@@ -20,6 +20,7 @@ from keys.keyfile import KeyOwner, create_key_file
 from keys.mark import mark_path
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import LmdbStorage, open_lmdb
+from node.api.same_program import with_release
 from node.client import open_node
 from node.daemon.main import _open_store
 from protocol.codec import encode
@@ -237,7 +238,7 @@ def test_offline_and_online(office: Office) -> None:
 
 @pytest.mark.medium
 def test_those_who_follow_the_node_leave_room_for_the_others(office: Office) -> None:
-    request = encode({"op": "log", "follow": True, "limit": 1})
+    request = encode(with_release({"op": "log", "follow": True, "limit": 1}))
     with ExitStack() as stack:
         for _ in range(48):
             follower = stack.enter_context(socket.socket(socket.AF_UNIX))

@@ -15,10 +15,12 @@ import pytest
 import trio
 
 from keys.errors import BusyError, HomeError, LocalError, UsageError
+from node.api.same_program import with_release
 from node.app.core.session import Session
 from node.app.forms.questions import photo_of
 from node.cli import main
 from node.daemon.control.access import open_home_to
+from node.daemon.control.refused_programs import RefusedPrograms
 from node.daemon.control.server import Request, SendItems, serve_control
 from node.home import open_home
 from node.home.layout import create_home
@@ -46,7 +48,7 @@ def folder() -> Iterator[Path]:
 
 def asked(path: Path, op: str, groups: list[int]) -> object:
     """What another account, in these groups, is answered; "": nothing; None: it cannot even connect."""
-    raw = encode({"op": op, "user": "root"})
+    raw = encode(with_release({"op": op, "user": "root"}))
     done = subprocess.run(
         [str(PYTHON), "-I", "-c", ASK, str(path)], input=len(raw).to_bytes(4, "big") + raw, capture_output=True,
         check=False, user=OTHER, group=OTHER, extra_groups=groups, cwd="/",
@@ -67,7 +69,7 @@ async def test_accounts_of_the_group_are_served_in_their_own_name_and_no_others(
 
     for group, expected in ((GROUP, {"ok": f"uid {OTHER}"}), (None, None)):
         async with trio.open_nursery() as nursery:
-            await nursery.start(partial(serve_control, folder / "control.sock", answer, group=group))
+            await nursery.start(partial(serve_control, folder / "control.sock", answer, RefusedPrograms(), group=group))
             assert await told("find", GROUP) == expected
             assert await told("find") is None
             if group is not None:

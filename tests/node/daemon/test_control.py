@@ -10,7 +10,9 @@ import trio
 from keys.errors import AdmissionError, BusyError, FormatError, HamkorError, MarkError
 from node.api.errors import error_from_value
 from node.api.framing import message
+from node.api.same_program import with_release
 from node.client.connection import request as ask_node
+from node.daemon.control.refused_programs import RefusedPrograms
 from node.daemon.control.server import Request, SendItems, error_value, serve_control
 from node.home.layout import socket_address
 from protocol.codec import Value, decode, encode
@@ -43,7 +45,7 @@ async def test_whoever_follows_and_goes_without_reading_all_ends_nothing(tmp_pat
     async def ask(op: str) -> trio.SocketStream:
         with socket_address(path) as address:
             stream = await trio.open_unix_socket(address)
-        raw = encode({"op": op})
+        raw = encode(with_release({"op": op}))
         await stream.send_all(len(raw).to_bytes(4, "big") + raw)
         return stream
 
@@ -52,7 +54,7 @@ async def test_whoever_follows_and_goes_without_reading_all_ends_nothing(tmp_pat
     path = folder / "control.sock"
     with trio.fail_after(60):
         async with trio.open_nursery() as nursery:
-            await nursery.start(serve_control, path, answer)
+            await nursery.start(serve_control, path, answer, RefusedPrograms())
             watching = await ask("watch")
             await trio.lowlevel.wait_readable(watching.socket)
             await watching.aclose()
@@ -77,11 +79,11 @@ async def test_neither_a_stalled_client_nor_a_failing_request_ends_the_node(
 
     with trio.fail_after(60):
         async with trio.open_nursery() as nursery:
-            await nursery.start(serve_control, path, answer)
+            await nursery.start(serve_control, path, answer, RefusedPrograms())
             with socket_address(path) as address, socket.socket(socket.AF_UNIX) as stalled:
                 stalled.connect(address)
                 stalled.shutdown(socket.SHUT_RD)  # so that the write fails before the node sees the end
-                raw = encode({"op": "watch"})
+                raw = encode(with_release({"op": "watch"}))
                 stalled.sendall(len(raw).to_bytes(4, "big") + raw)
                 await gone.wait()
             for follow in (False, True):

@@ -54,7 +54,7 @@ FIELDS = [(name, field) for name in type_names() for field in field_meanings(nam
 @pytest.fixture(autouse=True)
 def agencies_have_titles(monkeypatch: pytest.MonkeyPatch) -> None:
     titles = {"mia": "Ministry of Internal Affairs", "scc": "Customs Committee", "sss": "State Security Service"}
-    for module in ("node.app.forms.unit_lookup", "node.app.reading.reader"):
+    for module in ("node.app.forms.unit_lookup", "node.app.forms.ledger_names"):
         monkeypatch.setattr(f"{module}.agency_titles", lambda _node: titles)
 
 

@@ -23,7 +23,7 @@ SEALED = "--to mia-hq,scc-hq"
 @pytest.fixture(scope="module")
 def founded(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, SimpleNamespace]:
     town, folder = Town(), tmp_path_factory.mktemp("selection")
-    overdue = f"handling.review_at={datetime.now(UTC) + timedelta(days=3):%F}"
+    overdue = f"handling.review_at={datetime.fromtimestamp(time.time_ns() / 10**9, UTC) + timedelta(days=3):%F}"
 
     def seize(fields: str, officer: str = "Tosheva") -> str:
         line = f"add seizure seized_at=2026-03-14T21:15 items='heroin 5 kg powder' {fields} --yes"

@@ -1,6 +1,7 @@
 """A limit that a writer states is obeyed or refused, and is never ignored."""
 
 import json
+import time
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from zipfile import ZIP_DEFLATED, ZipFile
@@ -42,7 +43,7 @@ def test_program_with_an_empty_list_of_readers_publishes_nothing(town, readers):
 
 @pytest.mark.parametrize(("days", "has_review"), [(30, False), (1500, True)])
 def test_alert_lasts_until_the_end_that_it_states(town, days, has_review):
-    end = (datetime.now(UTC) + timedelta(days)).date()
+    end = (datetime.fromtimestamp(time.time_ns() / 10**9, UTC) + timedelta(days)).date()
     alert = town.json(f"alert send --to scc-hq --target 90G111GG --until {end} Detain --yes", "Karimov")["ids"][0]
     [target] = next(client().wanted(why="test"))
     shown = client().get(alert)
@@ -51,7 +52,10 @@ def test_alert_lasts_until_the_end_that_it_states(town, days, has_review):
 
 def test_correction_that_moves_the_end_moves_the_review(town):
     alert = town.json("alert send --to scc-hq --target 90G111GG Detain --yes", "Karimov")["ids"][0]
-    town.ok(f"fix {alert} valid_until={(datetime.now(UTC) + timedelta(1500)).date()}", "Karimov")
+    town.ok(
+        f"fix {alert} valid_until={(datetime.fromtimestamp(time.time_ns() / 10**9, UTC) + timedelta(1500)).date()}",
+        "Karimov",
+    )
     assert client().get(alert)["until_ms"] == next(client().wanted(why="test"))[0]["until_ms"]
 
 

@@ -86,7 +86,7 @@ def test_clock_that_was_wrong_once_does_not_stay_wrong(machine: Machine) -> None
     machine.days = 0
     status, _, err = machine.run("add", "case", "title=right", by=0)
     assert (status, err) == (0, "")
-    today = datetime.now(UTC).strftime("%Y-%m-%d")
+    today = datetime.fromtimestamp(time.time_ns() / 10**9, UTC).strftime("%Y-%m-%d")
     [newest] = machine.json("log", "--limit", "1")["entries"]
     assert (day(newest), newest["header_ms"] > newest["time_ms"]) == (today, True)
     [hit] = machine.json("find", "right", "since:2d")["hits"]

@@ -4,10 +4,7 @@ The tests share one network, in which scc's desk starts with the last release. T
 another node.
 """
 
-import os
 import re
-import subprocess
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -40,13 +37,6 @@ def net(tmp_path_factory: pytest.TempPathFactory, released: Path) -> Iterator[Hi
         made.cluster.stop()
 
 
-def run_released(net: HitNetwork, program: Path, *words: object) -> int:
-    """Nazarova types a command of the released program at scc's node."""
-    command = [sys.executable, "-m", "node.cli", "--home", net.folder / "scc-hq", *words, "--key", net.key("Nazarova")]
-    env = os.environ | {"PYTHONPATH": str(program)}
-    return subprocess.run([*map(str, command)], cwd=program, env=env, capture_output=True, check=False).returncode
-
-
 def hit_among(net: HitNetwork, *texts: str) -> list[str]:
     """Those of the texts for which mia is told to call scc, in its final answer."""
     net.settle()
@@ -64,14 +54,14 @@ def add(net: HitNetwork, *words: str, by: str = "Nazarova") -> str:
     return str(net.json("scc-hq", by, "add", *words, "--yes", "--hit")["ids"][0])
 
 
-def test_a_released_desk_and_its_targets_go_on_matching(net: HitNetwork, released: Path) -> None:
+def test_a_released_desk_and_its_targets_go_on_matching(net: HitNetwork) -> None:
     kept = ("Каримов Жасур 1990", "90 111 22 33", "87012345678", "01 KG 123 ABC", "10A111AA", THREE_NAMES)
-    assert run_released(net, released, "hit", *kept, "--keep", "--why=case 1", *WAIT) == 1
+    assert net.run("scc-hq", "Nazarova", "hit", *kept, "--keep", "--why=case 1", *WAIT)[0] == 1
     asked = ("Jasur Akmal o‘g‘li Karimov 1990", "tel: +998901112233", "8 701 234 56 78", "01 123 ABC", "10A111AA")
     assert hit_among(net, *asked) == [*asked]
     net.run("mia-1", "Umarov", "hit", "гр. Сафаров Умед 1985", "0555 123 456", "--keep", "--why=case 2", *WAIT)
     for text in ("Safarov Umed 1985", "+996555123456"):
-        assert run_released(net, released, "hit", text, "--why=a stop", *WAIT) == 0
+        assert net.run("scc-hq", "Nazarova", "hit", text, "--why=a stop", *WAIT)[0] == 0
     assert "watch has ended: 10A111AA" in scc(net, "hits", "--drop", "10A111AA", "--yes")
     assert hit_among(net, *asked) == [*asked[:-1]]
 

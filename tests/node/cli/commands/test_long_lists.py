@@ -1,10 +1,10 @@
 """At a terminal a long list shows what is most urgent and counts the rest. A pipe gets all of it."""
 
 import sys
+import time
 from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
-from time import time_ns
 
 import pytest
 
@@ -34,7 +34,7 @@ def home(tmp_path_factory: pytest.TempPathFactory) -> Path:
         ("rfi", {"to": ["unit-9"], "question": "hidden-text", "urgency": "routine"} | MARKED),
         ("evidence", {"exhibit_no": "hidden-text"} | MARKED),
     ]
-    officer, now_ms = cluster.officers[0], time_ns() // 10**6
+    officer, now_ms = cluster.officers[0], time.time_ns() // 10**6
     with closing(open_lmdb(cluster.nodes[0].home.store_path)) as storage:
         ledger = load(storage)
         bodies = [("record", encode_record(*record)) for record in records]

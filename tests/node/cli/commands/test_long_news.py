@@ -1,10 +1,10 @@
 """At a terminal the node lists the news that fits and counts the rest. Nothing for the officer is lost by that."""
 
 import sys
+import time
 from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
-from time import time_ns
 from typing import Any
 
 import pytest
@@ -40,7 +40,8 @@ def home(tmp_path_factory: pytest.TempPathFactory) -> Path:
         ledger, officer = load(storage), seeded("karimov")
         bodies = [("record", encode_record(*record)) for record in records]
         admit(
-            ledger, [sign_run(ledger.network_id, officer, Cluster.place(ledger, officer), bodies, time_ns() // 10**6)]
+            ledger,
+            [sign_run(ledger.network_id, officer, Cluster.place(ledger, officer), bodies, time.time_ns() // 10**6)],
         )
     save_search(open_home(home.path), "old", "Zaporozhets")
     return home.path
