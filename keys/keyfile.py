@@ -22,6 +22,7 @@ from keys.entropy import Entropy, system_entropy
 from keys.errors import KeyFileError, MarkError, PassphraseError
 from keys.files import create_file, discard_durably, has_modes, replace_file
 from keys.passphrases import normalize_passphrase, passphrase_spellings
+from keys.paths import exists
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
 lazy from keys.mark import Mark, mark_path
 lazy from keys.passphrase_box import PassphraseBox
@@ -74,7 +75,7 @@ def create_key_file(
     entropy: Entropy = system_entropy,
 ) -> None:
     """Write a new key file, mode 0600, and its mark beside it. Raises KeyFileError when `path` exists."""
-    if path.exists():
+    if exists(path):
         raise KeyFileError("{path} exists already; a key file is never overwritten", path=path)
     raw = encode_key_file(key, normalize_passphrase(passphrase), owner, cost, entropy)
     try:

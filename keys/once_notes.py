@@ -17,6 +17,7 @@ from typing import Final, NamedTuple
 
 from keys.errors import StorageError
 from keys.files import has_modes, make_file, owned_folder, sync_folder
+from keys.paths import exists
 from keys.signing import SigningKey
 
 _SECRET_MESSAGE: Final = b"hamkor written once\0"  # no entry or statement begins like this
@@ -40,7 +41,7 @@ def open_once_notes(key_path: Path, key: SigningKey) -> Iterator["OnceNotes"]:
     folder = once_path(key_path)
     with ExitStack() as until_closed:
         with _explaining(folder):
-            if not folder.exists():
+            if not exists(folder):
                 owned_folder(folder)
             descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
             until_closed.callback(os.close, descriptor)
@@ -60,7 +61,7 @@ class OnceNotes:
         name_hash = self._hash(name)
         path = self._path_of(name_hash)
         with _explaining(path):
-            notes = path.read_bytes() if path.exists() else b""
+            notes = path.read_bytes() if exists(path) else b""
         start = notes.rfind(name_hash, 0, len(notes) - len(notes) % _NOTE_BYTES)
         if start < 0:
             return None
@@ -72,7 +73,7 @@ class OnceNotes:
         name_hash = self._hash(name)
         path, note = self._path_of(name_hash), name_hash + self._hash(request) + entry_id
         with _explaining(path):
-            if path.exists():
+            if exists(path):
                 _append(path, note)
                 return
             if not any(self._folder.iterdir()):

@@ -12,6 +12,7 @@ from time import perf_counter
 from typing import TYPE_CHECKING, Final
 
 from keys.errors import UsageError
+from keys.paths import is_dir
 from node.cli.terminal.progress import ProgressBar
 from node.text.i18n import _
 lazy from sim.exercise_scenario import scenario
@@ -98,7 +99,7 @@ def _check_arguments(args: argparse.Namespace) -> None:
         raise UsageError("--plot draws one seed: say --seed")
     if args.plot is not None and args.plot.suffix.lower() != ".png":
         raise UsageError("--plot writes PNG: {name} should end in .png", name=args.plot.name)
-    if args.plot is not None and not args.plot.absolute().parent.is_dir():
+    if args.plot is not None and not is_dir(args.plot.absolute().parent):
         raise UsageError("--plot: there is no folder {parent}", parent=args.plot.parent)
 
 

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Final
 
 from keys.errors import LocalError
+from keys.paths import is_file
 
 SUBSTANCES: Final = {"BASE DE COCA": "cocaine_base", "BASUCO": "basuco"}
 DEPARTMENTS: Final = {"AMAZONAS": "CO-AMA", "ANTIOQUIA": "CO-ANT", "CESAR": "CO-CES", "VALLE": "CO-VAC"}
@@ -58,6 +59,6 @@ def is_on_disk(home: Path, word: str) -> bool:
     """Return whether a word occurs in any file of a node's home. Files that a running node deletes are skipped."""
     for path in home.rglob("*"):
         with contextlib.suppress(FileNotFoundError):
-            if path.is_file() and word.encode() in path.read_bytes():
+            if is_file(path) and word.encode() in path.read_bytes():
                 return True
     return False

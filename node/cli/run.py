@@ -18,6 +18,7 @@ from node.cli.toplevel.errors import fail
 from node.cli.toplevel.parser import command_in, parse
 from node.text.i18n import translate, use
 lazy from keys.errors import HamkorError
+lazy from keys.paths import no_access_error
 lazy from node.app.core.interaction import InputEndedError
 lazy from node.cli.toplevel.dispatch import dispatch
 lazy from node.cli.toplevel.hide_arguments import hide_words
@@ -98,7 +99,9 @@ def _run_command(words: Sequence[str], until_exit: ExitStack) -> int:
             raise
         if isinstance(error, HamkorError):
             return fail(translate(error.told), error.exit_code)
-        if isinstance(error, OSError) and error.errno == errno.ENAMETOOLONG:  # even asking whether it exists fails
+        if isinstance(error, PermissionError) and error.filename:
+            return fail(translate(no_access_error(error).told), HamkorError.exit_code)
+        if isinstance(error, OSError) and error.errno == errno.ENAMETOOLONG:
             refusal = HamkorError("{path} cannot be read: {strerror}", path=error.filename, strerror=error)
             return fail(translate(refusal.told), refusal.exit_code)
         if isinstance(error, InputEndedError):

@@ -9,6 +9,7 @@ from shutil import copyfileobj
 
 from keys.errors import LocalError
 from keys.files import delete_durably, discard_durably, owned_folder, written_file
+from keys.paths import is_file
 from node.home import Home
 from node.home.layout import is_closed
 from node.system.accounts import is_machine_home
@@ -22,7 +23,7 @@ def readable_by_node(home: Home, bundle: Path) -> Iterator[Path]:
     starts. Raises LocalError.
     """
     shares_files = home.path.stat().st_uid == os.geteuid() and not is_machine_home(home.path)
-    if shares_files or is_closed(home) or not bundle.is_file():  # in the last two cases, the node reports it
+    if shares_files or is_closed(home) or not is_file(bundle):  # in the last two cases, the node reports it
         yield bundle
         return
     lock = os.open(home.path, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)

@@ -15,6 +15,7 @@ lazy from concurrent.futures import ThreadPoolExecutor
 from keys.entropy import system_entropy
 from keys.errors import AdmissionError, BusyError, HamkorError, KeyFileError, MarkError, StorageError
 from keys.mark import Mark, mark_path
+from keys.paths import exists
 from keys.signing import PublicKey, SigningKey
 from keys.translatable import translatable
 from node.api.calls.writing import ClockDoubt, PrepareRequest
@@ -243,7 +244,7 @@ def lock_key_file(key_path: Path, *, waits: bool = True) -> Iterator[None]:
         try:
             fcntl.flock(descriptor, fcntl.LOCK_EX if waits else fcntl.LOCK_EX | fcntl.LOCK_NB)
             # A new passphrase replaces the file, and a lock on the old one would keep nobody out.
-            if key_path.exists() and os.path.samestat(os.fstat(descriptor), key_path.stat()):
+            if exists(key_path) and os.path.samestat(os.fstat(descriptor), key_path.stat()):
                 yield
                 return
         finally:

@@ -9,6 +9,7 @@ import trio
 
 from keys.errors import HamkorError
 from keys.files import written_file
+from keys.paths import exists
 from keys.translatable import translatable, with_advice
 from ledger.entries.ledger import Ledger
 from node.home import Home
@@ -41,7 +42,7 @@ class StoreRescue:
                 log.error("the store is gone, and its entries are not saved yet", extra={"error": str(error)})
 
     def _is_saved(self) -> bool:
-        return self._bundle is not None and self._bundle.exists() and self._saved_arrival == self._ledger.arrival()
+        return self._bundle is not None and exists(self._bundle) and self._saved_arrival == self._ledger.arrival()
 
     def _save(self) -> None:
         if disk_usage(self._home.path).free < self._ledger.storage.size_bytes():

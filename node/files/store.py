@@ -29,6 +29,7 @@ from keys.files import (
     replace_files,
     written_file,
 )
+from keys.paths import exists, is_dir, is_file
 from keys.signing import PublicKey
 from node.files.strays import find_stray_chunks
 from node.system.scratch_folder import locked_folder
@@ -75,7 +76,7 @@ class FileStore:
 
     def has(self, known: bytes) -> bool:
         """Return whether the chunk with this hash is stored. Its content is verified only when it is read."""
-        return os.path.exists(self._path_text(known))  # noqa: PTH110  where a folder may not be read, Path's raises
+        return os.path.exists(self._path_text(known))  # noqa: PTH110  a chunk that may not be read counts as lacking
 
     def read(self, known: bytes) -> bytes | None:
         """Return a chunk, or None if it is missing or damaged. A damaged one is deleted, to be fetched again."""
@@ -173,7 +174,7 @@ class FileStore:
 
     def is_pinned(self, list_hash: bytes) -> bool:
         """Return whether this sealed file was attached here, and so is protected from `drop`."""
-        return (self._folder / _PINNED / list_hash.hex()).exists()
+        return exists(self._folder / _PINNED / list_hash.hex())
 
     def note_step(self, list_hash: bytes, step: bytes) -> None:
         """Record the id of a sealed step that attaches a file, for nodes that cannot decrypt it. Raises LocalError."""
@@ -237,7 +238,7 @@ class FileStore:
         `find_attached` returns the lists that unencrypted steps name. A chunk that was stored after `settled_ns` may
         belong to a file that is on its way, and is spared. Raises StorageError.
         """
-        if not self._folder.is_dir():
+        if not is_dir(self._folder):
             return True
         try:
             with locked_folder(self._folder, fcntl.LOCK_EX | fcntl.LOCK_NB):
@@ -286,7 +287,7 @@ class FileStore:
 
     def has_room(self) -> bool:
         """Return whether the disk has space to spare for files that nobody has asked for. Raises OSError."""
-        disk = disk_usage(self._folder if self._folder.exists() else self._folder.parent)
+        disk = disk_usage(self._folder if exists(self._folder) else self._folder.parent)
         return disk.free >= min(_SPARE_BYTES, disk.total // 10)
 
     def listed_chunks(self, list_hash: bytes) -> list[bytes]:
@@ -339,10 +340,10 @@ class FileStore:
             raise LocalError("{name} is not the file that was attached: its SHA-256 differs", name=name)
 
 
-def is_file(path: Path, size: int, whole: bytes) -> bool:
+def has_content(path: Path, size: int, whole: bytes) -> bool:
     """Return whether `path` is a regular file with this size and the SHA-256 `whole`."""
     try:
-        if path.is_symlink() or not path.is_file() or path.stat().st_size != size:
+        if path.is_symlink() or not is_file(path) or path.stat().st_size != size:
             return False
         with path.open("rb") as file:
             return file_digest(file, "sha256").digest() == whole

@@ -14,6 +14,7 @@ lazy import base58
 
 from keys.errors import HamkorError, UsageError
 from keys.files import replace_file
+from keys.paths import exists
 from keys.signing import PUBLIC_BYTES, PublicKey
 from node.home.layout import Home, read_bounded
 from node.home.settings import Settings
@@ -137,7 +138,7 @@ def note_first_address(home: Home, hosts: Sequence[str]) -> None:
     only this record distinguishes it from the address of a router, which must stay.
     """
     announce = home.settings.announce
-    if len(announce) != 1 or announce[0] == _first_address(home) or not home.card_path.exists():
+    if len(announce) != 1 or announce[0] == _first_address(home) or not exists(home.card_path):
         return
     if announce[0] in reachable_at(home.settings.listen, hosts):
         card = decode_card_file(read_bounded(home.card_path, CARD_BYTES_MAX))

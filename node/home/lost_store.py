@@ -9,6 +9,7 @@ from contextlib import closing
 from pathlib import Path
 
 from keys.files import create_file, delete_durably
+from keys.paths import exists, is_file
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger, create, load
 from ledger.entries.recount import remeasure_logs
@@ -22,7 +23,7 @@ lazy from ledger.search.sqlite.projection import Projection
 def is_gone(home: Home) -> bool:
     """Return whether the home's store file is missing or empty."""
     file = home.store_path / "data.mdb"
-    return not file.is_file() or not file.stat().st_size
+    return not is_file(file) or not file.stat().st_size
 
 
 def find_displacement(ledger: Ledger) -> Displacement:
@@ -38,7 +39,7 @@ def check_store_in_place(ledger: Ledger) -> None:
 
 def is_awaited(home: Home) -> bool:
     """Return whether the store was recreated and is not yet known to be complete."""
-    return _marker_path(home).exists()
+    return exists(_marker_path(home))
 
 
 def load_or_renew(home: Home, storage: Storage) -> Ledger:
@@ -70,7 +71,7 @@ def forget_index(home: Home) -> None:
 
     Peers may refill the new store past the index's cursor within a second. Raises StorageError.
     """
-    if home.search_path.exists():
+    if exists(home.search_path):
         Projection(home.search_path).start_again()
 
 

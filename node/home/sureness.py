@@ -9,6 +9,7 @@ from collections.abc import Iterable
 from contextlib import suppress
 
 from keys.files import delete_durably, replace_file
+from keys.paths import exists
 from keys.signing import PublicKey
 from node.home.layout import Home
 
@@ -24,7 +25,7 @@ def mark_sure(home: Home) -> None:
 
 
 def is_unsure(home: Home) -> bool:
-    return home.unsure_path.exists()
+    return exists(home.unsure_path)
 
 
 def list_unsure_keys(home: Home, keys: Iterable[PublicKey]) -> list[PublicKey]:

@@ -14,6 +14,7 @@ from typing import Final
 from keys.errors import HamkorError, HomeError
 from keys.files import delete_durably, discard_durably, replace_file, sync_folder
 from keys.keyfile import read_owner
+from keys.paths import exists, is_dir
 from node.home.copies import CARRIED_FILES, ORIGIN
 from node.home.layout import UNFINISHED, Home, is_cut_short, prepare_folder
 
@@ -43,16 +44,16 @@ def _list_leftovers(home: Home) -> list[Path]:
     if _may_have_signed(home):
         return []
     parts, marker, old_marker = list_parts(home), home.path / UNFINISHED, home.path / _MARKER_OF_0_5
-    if home.settings_path.exists():
+    if exists(home.settings_path):
         return [home.key_path, home.mark_path, home.settings_path] if is_cut_short(home) else []
-    if marker.exists():
+    if exists(marker):
         names = marker.read_text(errors="replace").splitlines()
         return [*(part for part in parts if _name_in(home, part) in names), marker]
-    return [*parts, old_marker] if old_marker.exists() else []
+    return [*parts, old_marker] if exists(old_marker) else []
 
 
 def _may_have_signed(home: Home) -> bool:
-    if not home.key_path.exists():
+    if not exists(home.key_path):
         return False
     try:
         mark = home.open_mark(read_owner(home.key_path).public)
@@ -85,7 +86,7 @@ def filling(home: Home) -> Iterator[list[Path]]:
             raise HomeError("another command is creating {path}; nothing was changed", path=home.path)
         for part in _list_leftovers(home):
             delete_durably(part)  # one by one, so that the order holds in a power cut too
-        if home.settings_path.exists():
+        if exists(home.settings_path):
             raise HomeError("{path} is already a hamkor node folder; nothing was changed", path=home.path)
         delete_durably(*_list_temporaries(home))
         parts, marker = [part for part in list_parts(home) if not os.path.lexists(part)], home.path / UNFINISHED
@@ -112,13 +113,13 @@ def remove_new_parts(home: Home, parts: Sequence[Path]) -> None:
 def remove_partial_copy(folder: Path) -> None:
     """Delete a folder if it is a copy that was interrupted, and nobody is writing it now. Raises OSError."""
     copy = Home(folder)
-    if folder.is_symlink() or not folder.is_dir() or copy.settings_path.exists() or copy.key_path.exists():
+    if folder.is_symlink() or not is_dir(folder) or exists(copy.settings_path) or exists(copy.key_path):
         return
     with _locked(folder) as is_locked:
         own_paths = {*list_parts(copy), folder / UNFINISHED, *_list_temporaries(copy)}
         # Without a marker, only a missing charter shows that it never was complete, rather than damaged later.
-        is_partial = (folder / UNFINISHED).exists() or not copy.charter_path.exists()
-        if is_locked and is_partial and not copy.settings_path.exists() and own_paths.issuperset(folder.iterdir()):
+        is_partial = exists(folder / UNFINISHED) or not exists(copy.charter_path)
+        if is_locked and is_partial and not exists(copy.settings_path) and own_paths.issuperset(folder.iterdir()):
             delete_durably(copy.charter_path)  # first, so that the rest is still taken for partial
             delete_durably(folder)
 

@@ -12,6 +12,7 @@ from tempfile import TemporaryDirectory
 from typing import Final
 
 from keys.files import written_file
+from keys.paths import is_dir, is_file
 from node.package.folder import GLIBC_MINOR, PYTHONS
 from node.package.share import DOCS, NOTICES
 
@@ -48,7 +49,7 @@ def write_deb(folder: Path, out: Path, version: str, machine: str) -> Path:
             _put(unit, root / "usr/lib/systemd/system" / unit.name)
         _move_share(root, version)
         _put(_DEBIAN / "hamkor.desktop", root / "usr/share/applications/hamkor.desktop")
-        files = sorted(file for file in root.rglob("*") if file.is_file())
+        files = sorted(file for file in root.rglob("*") if is_file(file))
         (root / "usr/bin").mkdir()
         (root / "usr/bin/hamkor").symlink_to("/opt/hamkor/hamkor")
         for name in (*_SCRIPTS, "triggers"):
@@ -56,7 +57,7 @@ def write_deb(folder: Path, out: Path, version: str, machine: str) -> Path:
         size_kib = sum(-(-file.stat().st_size // 1024) for file in files)
         (root / "DEBIAN/control").write_text(control(version, machine, size_kib))
         (root / "DEBIAN/md5sums").write_text("".join(_sum_line(file, root) for file in files))
-        for directory in (root, *filter(Path.is_dir, root.rglob("*"))):
+        for directory in (root, *filter(is_dir, root.rglob("*"))):
             directory.chmod(0o755)
         for name in ("control", "md5sums"):
             (root / "DEBIAN" / name).chmod(0o644)

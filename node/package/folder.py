@@ -12,6 +12,7 @@ from shutil import copyfile, copytree, ignore_patterns, rmtree
 from tempfile import TemporaryDirectory
 from typing import Final
 
+from keys.paths import exists, is_dir, is_file
 from node.package.share import write_share
 from node.package.version import build_version
 
@@ -55,7 +56,7 @@ def make_folder(source: Path, folder: Path, machine: str) -> None:
     copyfile(source / "LICENSE", folder / "LICENSE")
     write_share(source, folder / "share", Path(sys.executable).with_name("hamkor"), lib)
     for path in (folder, *folder.rglob("*")):
-        path.chmod(0o755 if path.is_dir() or path == folder / "hamkor" else 0o644)
+        path.chmod(0o755 if is_dir(path) or path == folder / "hamkor" else 0o644)
 
 
 def _locked(source: Path, python: str, machine: str) -> list[str]:
@@ -91,7 +92,7 @@ def _install(target: Path, wanted: Sequence[str]) -> None:
     if subprocess.run([*pip, *options, *wanted], check=False).returncode:
         raise PackageError("pip has failed, and says above why")
     for path in [path for pattern in _UNUSED for path in target.glob(pattern)]:
-        if path.is_dir():
+        if is_dir(path):
             rmtree(path)
         else:
             path.unlink(missing_ok=True)
@@ -102,9 +103,9 @@ def merge(installed: Path, lib: Path) -> None:
 
     Of a module for Python's stable interface (abi3) the first stays: it serves all later versions.
     """
-    for file in sorted(path for path in installed.rglob("*") if path.is_file()):
+    for file in sorted(path for path in installed.rglob("*") if is_file(path)):
         name = file.relative_to(installed)
-        if not (lib / name).exists():
+        if not exists(lib / name):
             (lib / name).parent.mkdir(parents=True, exist_ok=True)
             file.rename(lib / name)
         elif name.parts[0].endswith(".dist-info") or name.name.endswith(".abi3.so"):

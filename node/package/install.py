@@ -13,6 +13,7 @@ from shutil import copyfile, rmtree, which
 from tempfile import TemporaryDirectory
 from typing import Final
 
+from keys.paths import exists, is_dir, is_file
 from node.package.folder import RUN_LOCK, PackageError, copy_source
 from node.package.share import COMPLETIONS, DOCS, MAN_PAGE, write_share
 from node.package.version import build_version
@@ -50,7 +51,7 @@ def install(source: Path, prefix: Path) -> None:
     """
     _check_ownership(prefix)
     environment, previous = prefix / _ENVIRONMENT, prefix / _PREVIOUS
-    if environment.exists() and not previous.exists():
+    if exists(environment) and not exists(previous):
         environment.rename(previous)  # a virtual environment works only where it was made, so the old one has to move
     with TemporaryDirectory(prefix="hamkor-install-") as scratch:
         share = Path(scratch, "share")
@@ -59,7 +60,7 @@ def install(source: Path, prefix: Path) -> None:
             write_share(source, share, environment / _COMMAND, next(environment.glob("lib/*/site-packages")))
         except BaseException:
             _remove(environment)
-            if previous.exists():
+            if exists(previous):
                 previous.rename(environment)
             raise
         _remove(previous)
@@ -73,7 +74,7 @@ def install(source: Path, prefix: Path) -> None:
 def uninstall(prefix: Path) -> None:
     """Remove everything that `install` wrote. Raises PackageError and OSError."""
     _check_ownership(prefix)
-    if not any((prefix / name).exists() for name in (_ENVIRONMENT, _PREVIOUS)):
+    if not any(exists(prefix / name) for name in (_ENVIRONMENT, _PREVIOUS)):
         raise PackageError(f"hamkor is not installed in {prefix}; give the PREFIX with which it was installed")
     for name in (DOCS, MAN_PAGE, *COMPLETIONS.values()):
         _remove(prefix / "share" / name)
@@ -95,7 +96,7 @@ def _check_ownership(prefix: Path) -> None:
     command, environment = prefix / _COMMAND, prefix / _ENVIRONMENT
     if os.path.lexists(command) and command.resolve() != (environment / _COMMAND).resolve():
         raise PackageError(f"{command} was not put there by `make install`; remove it, or give another PREFIX")
-    if environment.exists() and not (environment / "pyvenv.cfg").exists():
+    if exists(environment) and not exists(environment / "pyvenv.cfg"):
         raise PackageError(f"{environment} was not put there by `make install`; remove it, or give another PREFIX")
 
 
@@ -115,14 +116,14 @@ def _make_environment(source: Path, environment: Path, source_copy: Path) -> Non
 
 def _copy_files(folder: Path, target: Path) -> None:
     """Copy a tree into folders that other programs share. Unlike `copytree`, this leaves their modes as they are."""
-    for path in filter(Path.is_file, folder.rglob("*")):
+    for path in filter(is_file, folder.rglob("*")):
         copy = target / path.relative_to(folder)
         copy.parent.mkdir(parents=True, exist_ok=True)
         copyfile(path, copy)
 
 
 def _remove(path: Path) -> None:
-    if path.is_dir() and not path.is_symlink():
+    if is_dir(path) and not path.is_symlink():
         rmtree(path)
     else:
         path.unlink(missing_ok=True)

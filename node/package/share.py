@@ -8,6 +8,8 @@ from pathlib import Path
 from shutil import copyfile
 from typing import Final
 
+from keys.paths import is_file
+
 # Paths below a `share` folder such as /usr/share.
 DOCS: Final = "doc/hamkor"
 MAN_PAGE: Final = "man/man1/hamkor.1.gz"
@@ -29,7 +31,7 @@ def write_share(source: Path, share: Path, command: Path, lib: Path) -> None:
     """
     for name in _PAGES:
         copyfile(source / name, _with_parents(share / DOCS / name))
-    for path in filter(Path.is_file, (source / "docs").rglob("*")):
+    for path in filter(is_file, (source / "docs").rglob("*")):
         copyfile(path, _with_parents(share / DOCS / path.relative_to(source)))
     _with_parents(share / MAN_PAGE).write_bytes(gzip.compress((source / "docs/hamkor.1").read_bytes(), mtime=0))
     for shell, name in COMPLETIONS.items():
@@ -70,5 +72,5 @@ def _heading(metadata: PackageMetadata) -> Iterator[str]:
 def _licence_texts(folder: Path) -> Iterator[str]:
     for path in sorted(folder.rglob("*")):
         name = path.relative_to(folder).as_posix()
-        if path.is_file() and any(word in name.lower() for word in _LICENCE_WORDS):
+        if is_file(path) and any(word in name.lower() for word in _LICENCE_WORDS):
             yield f"--- {name} ---\n{path.read_text('utf-8', errors='replace').strip()}\n"

@@ -8,6 +8,7 @@ import subprocess
 from pathlib import Path
 from typing import Final
 
+from keys.paths import exists
 from protocol.release import RELEASE
 
 _ROOT: Final = Path(__file__).parents[__name__.count(".")]
@@ -25,7 +26,7 @@ def build_version(root: Path = _ROOT) -> str:
 
 def _version_from_git(root: Path) -> str | None:
     """Return None unless `root` itself is a checkout that git can read."""
-    if not (root / ".git").exists():  # git would otherwise answer for any repository further up
+    if not exists(root / ".git"):  # git would otherwise answer for any repository further up
         return None
     try:
         commit = _git(root, "rev-parse", "HEAD")[:_HASH_CHARS]

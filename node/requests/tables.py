@@ -11,6 +11,7 @@ from typing import Final
 from keys.entropy import system_entropy
 from keys.errors import FormatError, LocalError
 from keys.files import replace_file
+from keys.paths import exists
 from ledger.entries.ledger import Ledger
 from ledger.records.document import RETRACTED, TAG, Document
 from ledger.records.field_values import names
@@ -197,7 +198,7 @@ def _list_record_entries(ledger: Ledger, records: Iterable[bytes]) -> Iterator[t
 def look_up_notes(home: Home, request: RowNotesRequest) -> RowNotesAnswer:
     """Answer from the home's notes, without creating them. Raises LocalError."""
     path = home.own_path / NOTES_FILE
-    if not path.exists():
+    if not exists(path):
         return {"is_empty": True, "has_sealed": False, "by_id": [], "by_digest": [], "of_source": []}
     with _open(path) as notes:
         notes.sort_in()
@@ -226,7 +227,7 @@ def note_imports(home: Home, ledger: Ledger, request: NoteImportsRequest) -> Non
     path = home.own_path / NOTES_FILE
     with _creation_lock:
         try:
-            if not path.exists():
+            if not exists(path):
                 replace_file(path, b"")  # with the owner and the mode of the home's other files
         except OSError as error:
             raise LocalError("{path} cannot be written: {strerror}", path=path, strerror=error) from None

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Final
 
 from keys.errors import HomeError, LocalError
+from keys.paths import is_dir
 
 HOME: Final = Path("/var/lib/hamkor")  # the home of the node that the package's service runs
 _GROUP_TRAVERSE_MODE: Final = 0o710  # a folder that its group may enter but not list
@@ -29,7 +30,7 @@ def own_home() -> Path:
 
 def machine_home() -> Path | None:
     """Return the home folder of the package's service, even if it has no node yet, or None if it does not exist."""
-    return HOME if HOME.is_dir() else None
+    return HOME if is_dir(HOME) else None
 
 
 def is_machine_home(path: Path) -> bool:

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Final
 
 from keys.errors import HomeError
+from keys.paths import exists
 
 _DEPTH: Final = 2  # folder levels; deeper files are always created fresh or replaced by renaming
 
@@ -17,7 +18,7 @@ def refuse_foreign_links(home: Path) -> None:
         for link in _find_symlinks(home, _DEPTH):
             target = Path(os.path.realpath(link))
             with suppress(OSError):  # it was removed meanwhile
-                owner = next(ancestor for ancestor in (target, *target.parents) if ancestor.exists()).stat().st_uid
+                owner = next(ancestor for ancestor in (target, *target.parents) if exists(ancestor)).stat().st_uid
                 if link.lstat().st_uid not in (0, owner):
                     raise HomeError(
                         "the symbolic link {path} points to {target}, which has a different owner; root does not "

@@ -11,6 +11,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
+from keys.paths import exists, is_dir
 from node.system.accounts import is_machine_home
 
 UNIT: Final = Path("/usr/lib/systemd/system/hamkor.service")
@@ -22,7 +23,7 @@ _STATUS_CHARS_MAX: Final = 900  # systemd drops a message of over 4096 bytes
 
 def is_service_home(path: Path) -> bool:
     """Return whether the package's service runs the node in this home, or would if it were started."""
-    return is_machine_home(path) and UNIT.exists() and BOOTED.is_dir()
+    return is_machine_home(path) and exists(UNIT) and is_dir(BOOTED)
 
 
 def is_supervised() -> bool:

@@ -18,6 +18,7 @@ from typing import Final
 
 from keys.errors import LocalError
 from keys.files import replace_file
+from keys.paths import exists
 from node.app.core.session import Session
 from node.app.enrolment.first_start import has_node
 from node.system.accounts import account_folder
@@ -128,7 +129,7 @@ def find_browser(folder: Path) -> Browser:
     if not (os.environ.get("DISPLAY") or os.environ.get("WAYLAND_DISPLAY")):
         raise LocalError("this terminal has no display to open a window on; use --no-window to print the address")
     for name in _BROWSERS:
-        if (_SNAPS / name).exists():  # a snap sees neither hidden folders nor our runtime folder
+        if exists(_SNAPS / name):  # a snap sees neither hidden folders nor our runtime folder
             return Browser(_SNAPS / name, account_folder() / "snap" / name / "common" / f"hamkor-{folder.name}")
         if program := shutil.which(name):
             return Browser(Path(program), folder / "window")

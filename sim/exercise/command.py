@@ -18,6 +18,7 @@ from shlex import quote
 from typing import TYPE_CHECKING, Final
 
 from keys.errors import LocalError, UsageError
+from keys.paths import exists, is_dir
 from node.app.core.interaction import can_ask
 from node.cli.parsing.arguments import Commands, add_parser, command, subcommands
 from node.cli.terminal.output import bold, note, print_json, say, table, terminal_width, wrapped
@@ -135,9 +136,9 @@ def shipped() -> dict[str, bytes]:
 def case_of(name: str) -> "tuple[Case, bytes]":
     """Return the case with this built-in name or file path, and its file's bytes. Raises LocalError or FormatError."""
     cases = shipped()
-    if name in cases and not Path(name).exists():
+    if name in cases and not exists(Path(name)):
         return parse_case(cases[name], f"{name}.toml"), cases[name]
-    if "." not in name and "/" not in name and not Path(name).exists():
+    if "." not in name and "/" not in name and not exists(Path(name)):
         raise UsageError(
             "there is no case {name}; give a file, or a built-in case: {known}",
             name=repr(name),
@@ -189,7 +190,7 @@ def _ask_case() -> str:
 
 def _free_folder() -> Path:
     """Return the first unused folder name for a new exercise."""
-    return next(path for path in numbered_paths(Path(_DEFAULT_FOLDER)) if not path.exists())
+    return next(path for path in numbered_paths(Path(_DEFAULT_FOLDER)) if not exists(path))
 
 
 def _seat_lines(network: "Network", case: "Case") -> list[str]:
@@ -287,7 +288,7 @@ def play_case(args: argparse.Namespace) -> int:
 def start_case(args: argparse.Namespace) -> int:
     """Run `hamkor exercise start`, which leads an exercise until it ends. The exit status is as for `play`."""
     args.case = args.case or _ask_case()
-    language_code, begun = language(), (Path(args.case) / CASE_FILE).exists()
+    language_code, begun = language(), exists(Path(args.case) / CASE_FILE)
     away: list[str] = []
     _refuse_existing(args.html)
     if begun:
@@ -354,7 +355,7 @@ def _remote_teams(args: argparse.Namespace, case: "Case") -> list[str]:
 def join_case(args: argparse.Namespace) -> int:
     """Run `hamkor exercise join`, which runs a team's node on this machine until Ctrl-C."""
     folder = Path(args.team[0])
-    if len(args.team) == 1 and folder.is_dir():
+    if len(args.team) == 1 and is_dir(folder):
         homes = sorted(path.parent for path in folder.glob("*/hamkor.toml"))
         if len(homes) != 1:
             raise LocalError("{folder} does not contain an exercise", folder=folder)
@@ -374,7 +375,7 @@ def tell_debrief(args: argparse.Namespace) -> int:
 
 
 def _refuse_existing(path: Path | None) -> None:
-    if path is not None and path.exists():
+    if path is not None and exists(path):
         raise LocalError("{path} exists already; nothing was changed", path=path)
 
 

@@ -24,6 +24,7 @@ from typing import Final
 from keys.entropy import system_entropy
 from keys.errors import FormatError, HamkorError, LocalError
 from keys.keyfile import read_owner
+from keys.paths import exists, is_file
 from node.app.enrolment.visit import Visit
 from node.client.enrolment import hosting
 from node.daemon.links.enrolment_host import Meeting
@@ -46,7 +47,7 @@ def pack(network: Network, unit: str) -> Path:
     """Move a team's home and keys into one archive, and return its path. Raises LocalError."""
     folder, path = network.folder, network.folder / f"{unit}{TEAM}"
     keys = sorted(file for file in (folder / "keys").iterdir() if file.name.partition("@")[2].startswith(f"{unit}."))
-    files = [file for file in sorted((folder / unit).rglob("*")) if file.is_file() and file.name != "lock.mdb"]
+    files = [file for file in sorted((folder / unit).rglob("*")) if is_file(file) and file.name != "lock.mdb"]
     # on the other machine, signing continues where the ledger ends
     marked = [file for file in (*files, *keys) if file.suffix == ".mark"]
     try:
@@ -100,7 +101,7 @@ def called(words: list[str]) -> BytesIO:
 def unpack(file: Path | BytesIO, folder: Path) -> Network:
     """Unpack a team's archive into an empty folder. Raises LocalError, or FormatError if it is no such archive."""
     name = file if isinstance(file, Path) else "-"
-    if folder.exists() and any(folder.iterdir()):
+    if exists(folder) and any(folder.iterdir()):
         raise LocalError("{folder} is not empty; an exercise needs an empty folder", folder=folder)
     try:
         with zipfile.ZipFile(file) as packed:
@@ -161,5 +162,5 @@ def follow(network: Network, unit: str) -> None:
         if settings:
             pace = Pace(**max(settings, key=lambda setting: int(setting["real_ms"])))
             path = network.folder / CLOCK_FILE
-            if not path.exists() or json.loads(path.read_bytes()) != asdict(pace):
+            if not exists(path) or json.loads(path.read_bytes()) != asdict(pace):
                 set_clock(path, pace)

@@ -11,6 +11,7 @@ from urllib.parse import quote
 from weakref import finalize
 
 from keys.errors import IndexDamagedError, LocalError, StorageError
+from keys.paths import exists
 from ledger.search.sqlite.process import is_own_process
 
 _DAMAGED: Final = frozenset({sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB, sqlite3.SQLITE_CORRUPT_VTAB})
@@ -139,7 +140,7 @@ class IndexFile:
     def _connect_read_only(self) -> sqlite3.Connection:
         """Open a read-only connection, for a disk on which SQLite cannot create its side files."""
         wal_path = self._path.with_name(self._path.name + "-wal")
-        if wal_path.exists() and wal_path.stat().st_size:  # read the log under a lock that needs no file
+        if exists(wal_path) and wal_path.stat().st_size:  # read the log under a lock that needs no file
             db = sqlite3.connect(self._path, timeout=10, isolation_level=None, factory=_ReadOnlyConnection)
             db.execute("PRAGMA locking_mode = EXCLUSIVE")
         else:
@@ -203,7 +204,7 @@ def problem(path: Path, error: sqlite3.Error) -> StorageError:
             return StorageError(
                 "the disk is full, so the search index {path} cannot be updated: free some disk space", path=path
             )
-        case sqlite3.SQLITE_READONLY | sqlite3.SQLITE_CANTOPEN if not path.parent.exists():
+        case sqlite3.SQLITE_READONLY | sqlite3.SQLITE_CANTOPEN if not exists(path.parent):
             return StorageError("the node folder {path} was renamed or removed: restart the node", path=path.parent)
         case sqlite3.SQLITE_READONLY | sqlite3.SQLITE_CANTOPEN | sqlite3.SQLITE_PERM | sqlite3.SQLITE_AUTH:
             return StorageError(

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from keys.errors import LocalError
+from keys.paths import exists
 from keys.translatable import translatable
 
 NOTES_FILE: Final = "imports.db"  # in the home
@@ -71,7 +72,7 @@ def snapshot_of_notes(path: Path) -> bytes:
 
 def are_notes_damaged(path: Path) -> bool:
     """Read a whole file of notes to which nobody is writing, and return whether it is damaged. A missing one is not."""
-    if not path.exists():
+    if not exists(path):
         return False
     try:
         with closing(sqlite3.connect(f"{path.absolute().as_uri()}?immutable=1", uri=True)) as db:

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from keys.errors import StorageError
+from keys.paths import is_file
 from ledger.search.sqlite.connections import IndexFile, problem, set_up_connection
 from ledger.search.sqlite.projection import SCHEMA_VERSION
 from protocol.entry import EntryId
@@ -58,7 +59,7 @@ def copy_live_index(path: Path, copy: Path) -> None:
 
 def is_current_index(path: Path) -> bool:
     """Return whether this program would use the index in a file. It builds any other again before it answers."""
-    if not path.is_file():  # connecting would create it
+    if not is_file(path):  # connecting would create it
         return False
     try:
         with closing(IndexFile(path)) as file, file.connection() as db:

@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Final
 
 from keys.errors import FormatError, LocalError, NetworkMismatchError
+from keys.paths import is_file
 from keys.signing import PublicKey
 from keys.translatable import translatable
 from ledger.entries.late_bodies import find_first_missing
@@ -41,7 +42,7 @@ class BundleExport:
 
 def admit_bundle(session: Session, file: Path) -> ImportAnswer:
     """Have the node admit the entries in a bundle. If the node's store was lost, a new one is created first."""
-    if not file.is_file():
+    if not is_file(file):
         raise LocalError("there is no file {path}", path=file)
     home = session.home
     check_own(home)

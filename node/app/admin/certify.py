@@ -12,6 +12,7 @@ from typing import Final
 
 from keys.errors import UsageError
 from keys.keyfile import KeyOwner
+from keys.paths import is_dir
 from keys.signing import PublicKey, Signature, SigningKey
 from keys.translatable import translatable
 from ledger.authority.careers import Careers
@@ -70,7 +71,7 @@ class CertifyPlan:
 
 def _is_card_file(word: Path) -> bool:
     """Return whether a word stands for a card, not a name. A folder does not: a home often has its node's name."""
-    is_file = os.path.lexists(word) and not os.path.isdir(word)  # noqa: PTH112  Path's raises for a very long word
+    is_file = os.path.lexists(word) and not is_dir(Path(word))
     return is_file or word == Path("-") or word.suffix == ".card" or len(word.parts) > 1
 
 

@@ -8,6 +8,7 @@ from typing import Final
 
 from keys.errors import LocalError
 from keys.files import discard_durably, list_abandoned_temporaries, replace_file, sync_disk
+from keys.paths import exists
 from ledger.entries.eraser import attached, files_to_go, scan_attachments
 from ledger.entries.ledger import Ledger
 from ledger.entries.rows import find_entries_with_word, stored_body
@@ -67,9 +68,9 @@ def make_copy(session: Session, folder: Path) -> CopyResult:
     """Copy the home into a new folder, which is removed again if that fails. A copy with damage is kept."""
     home = session.home
     with suppress(OSError):  # then it exists, which is reported next
-        if (folder / UNFINISHED).exists():
+        if exists(folder / UNFINISHED):
             remove_partial_copy(folder)
-    if folder.exists():
+    if exists(folder):
         raise LocalError("{path} exists already; nothing was changed", path=folder)
     try:
         with logged_export(session, {}), filling(Home(folder)):

@@ -5,6 +5,7 @@ from typing import Final
 
 from keys.errors import IndexBehindError, LocalError
 from keys.files import delete_durably, owned_file
+from keys.paths import exists
 from keys.translatable import deserialize_message
 from node.api.calls.operating import ReindexRequest
 from node.api.calls.status import StatusRequest
@@ -54,7 +55,7 @@ def _reindex_stopped(home: Home) -> tuple[int, dict[str, int]]:
     """Rebuild a stopped node's index. Return the number of entries, and the records by type ("" for malformed ones)."""
     marker = home.path / "reindexing"  # exists while the index is being rebuilt
     projection = BoundedIndex(home)
-    if not marker.exists():
+    if not exists(marker):
         owned_file(marker)
         projection.start_again()
     with open_reader(home) as ledger, progress() as bar:

@@ -11,6 +11,7 @@ from keys.errors import BusyError, HamkorError, KeyFileError, LocalError, MarkEr
 from keys.files import delete_durably, sync_folder
 from keys.keyfile import COSTS, load_key_file, read_cost, read_owner
 from keys.mark import Mark, mark_path
+from keys.paths import exists
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
 from ledger.authority.evaluate import Authority
 from ledger.compartments.key_repair import draft_missing_keys, list_suppliable_keys
@@ -81,7 +82,7 @@ def replace_node_key(session: Session, *, no_passphrase: bool, kdf: str) -> Reke
     old_card = _load_card(home.card_path, home.key_path)
     if old_card.rank != "node":
         raise KeyFileError("{file} does not belong to a node", file=home.card_path)
-    is_unprotected = no_passphrase or not home.key_path.exists() or read_cost(home.key_path) == NO_PASSPHRASE_COST
+    is_unprotected = no_passphrase or not exists(home.key_path) or read_cost(home.key_path) == NO_PASSPHRASE_COST
     passphrase = b"" if is_unprotected else session.passphrase(old_card.name, new=True, is_optional=True)
     old_signer = _unlock_for_pending_readings(session, home, old_card.name)
     signer = SigningKey.from_seed(system_entropy(SEED_BYTES))
@@ -116,7 +117,7 @@ def _unlock_for_pending_readings(session: Session, home: Home, name: str) -> Sig
             count = ReadingJournal(home.journal_path, ledger, None).sealed()
     except HamkorError:  # A missing or damaged store must not prevent a new key.
         return None
-    if not count or not home.key_path.exists():
+    if not count or not exists(home.key_path):
         return None
     if read_cost(home.key_path) != NO_PASSPHRASE_COST:
         if session.passphrase_fd is None and not current_prompter().can_ask_passphrase():
@@ -143,7 +144,7 @@ def replace_key_file(session: Session, old_path: Path, path: Path, *, kdf: str) 
     """Create a new key at `path` for the owner of `old_path`, and retire the old one. None if the person declines."""
     old_card = _load_card(card_path(old_path), old_path)
     for new_file in (path, card_path(path)):
-        if new_file.exists():
+        if exists(new_file):
             raise KeyFileError("{file} already exists; nothing was changed: choose another name", file=new_file)
     check_folder_of(path)
     home = None
@@ -199,7 +200,7 @@ def _confirm_root_key(session: Session, path: Path) -> bool:
 
 def _load_card(card: Path, key_path: Path) -> Card:
     """Return a key's card, or one made from its key file if the card is missing."""
-    if card.exists():
+    if exists(card):
         return read_card(card)
     owner = read_owner(key_path)
     return Card(owner.rank, owner.public, owner.name, owner.agency, owner.unit, roles_of(owner.rank, ()))
@@ -214,12 +215,12 @@ def _archive_old_key(home: Home, old_key: PublicKey) -> None:
         (home.card_path, home.path / f"node.card.{old_key.hex()[:12]}"),
     )
     for _path, archived in renames:
-        if archived.exists():
+        if exists(archived):
             raise LocalError("{file} already exists; nothing was changed: choose another name", file=archived)
-    if home.key_path.exists():
+    if exists(home.key_path):
         _retire(home.key_path, old_key)
     for path, archived in renames:
-        if path.exists():
+        if exists(path):
             path.rename(archived)
 
 

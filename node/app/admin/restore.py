@@ -17,6 +17,7 @@ from shlex import join
 
 from keys.errors import HomeError, LocalError, StorageError
 from keys.files import discard_durably, owned_folder
+from keys.paths import exists, is_dir
 from ledger.authority.evaluate import Authority, Standing
 from ledger.entries.ledger import create
 from ledger.search.sqlite.import_notes import NOTES_FILE
@@ -59,7 +60,7 @@ def restore_node(session: Session, source: Home, path: Path, plan: NodePlan, ent
         damage, unfetched = inspect_home(source, ledger)
         attached_files = ledger.attached()
         has_readings = read_ends(ledger.storage)[2] > 1  # the first line of a journal is no reading
-    if path.exists() and path.samefile(source.path):
+    if exists(path) and path.samefile(source.path):
         _adopt_copy(home, key)
     else:
         entries, warnings = _fill_home(source, home, key)
@@ -82,9 +83,9 @@ def restore_node(session: Session, source: Home, path: Path, plan: NodePlan, ent
 def find_restored_node(session: Session, copy: Path, plan: NodePlan) -> Home | None:
     """Return the node that an earlier `restore` of this copy has made, or None. Raises LocalError for another node."""
     path = session.new_home_path
-    if not (path / SETTINGS).exists() or is_copy(Home(path)):
+    if not exists(path / SETTINGS) or is_copy(Home(path)):
         return None
-    source = Home(path) if copy.exists() and copy.samefile(path) else open_copy(copy, path)
+    source = Home(path) if exists(copy) and copy.samefile(path) else open_copy(copy, path)
     home = find_existing_home(session, plan, source.charter().network_id)
     if read_origin(Home(path)) != read_origin(source):
         raise HomeError("{path} is a node that was not restored from this copy; nothing was changed", path=path)
@@ -93,7 +94,7 @@ def find_restored_node(session: Session, copy: Path, plan: NodePlan) -> Home | N
 
 def open_copy(path: Path, new_home: Path) -> Home:
     """Open a copy to restore into `new_home`. Raises HomeError, with what to do instead, for any other folder."""
-    if not (path / SETTINGS).exists():
+    if not exists(path / SETTINGS):
         if newest := newest_backup(path):
             command = command_for(new_home, join(["restore", str(newest)]))
             raise HomeError(
@@ -132,7 +133,7 @@ def _plan_settings(copied: Settings, plan: NodePlan, path: Path) -> Settings:
     """Return the copy's settings as this machine can use them, overridden by the options."""
     settings = settings_for_this_machine(copied)
     proxy = settings.proxy if plan.proxy is None else plan.proxy
-    folder_group = group_of(path) if path.is_dir() else ""
+    folder_group = group_of(path) if is_dir(path) else ""
     return replace(
         settings,
         listen=tuple(plan.listen or settings.listen),

@@ -12,6 +12,7 @@ from shutil import copyfile
 from typing import Final, cast
 
 from keys.errors import FormatError, LocalError, StorageError
+from keys.paths import exists, is_file
 from keys.signing import PublicKey
 from keys.translatable import translatable
 from ledger.audit.finding import LISTED_MAX, Finding, Findings, Report
@@ -68,14 +69,14 @@ class AnswerCheck:
     def copy_index(self) -> None:
         """Copy the source's index, if it has one, without changing it."""
         home = Home(self._source)
-        if not home.search_path.is_file():
+        if not is_file(home.search_path):
             return
         if is_alive(home):
             copy_live_index(home.search_path, self._found)
             return
         try:
             copyfile(home.search_path, self._found)
-            if (log := Path(f"{home.search_path}-wal")).is_file():
+            if is_file(log := Path(f"{home.search_path}-wal")):
                 copyfile(log, f"{self._found}-wal")
         except OSError as error:
             raise LocalError("{path} cannot be read: {strerror}", path=home.search_path, strerror=error) from None
@@ -95,7 +96,7 @@ class AnswerCheck:
         with closing(build_index(self._scratch.search_path, ledger, self._show_progress)) as derived:
             digest, record_count = compute_digest(ledger, derived)
         findings, index = Findings(), "none"
-        if self._found.exists():
+        if exists(self._found):
             index = "outdated" if not is_current_index(self._found) else self._compare(ledger, findings)
         for entry_id in find_wrongly_closed(ledger):
             finding_text = translatable("whether this text is closed does not follow from the orders to erase")

@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 from keys.errors import FormatError, LocalError, UsageError
 from keys.files import replace_file
 from keys.keyfile import read_owner
+from keys.paths import exists
 from keys.translatable import translatable
 from ledger.entries.eraser import Closed, is_erased
 from ledger.entries.ledger import Ledger
@@ -80,7 +81,7 @@ def write_proof_file(
     record. With `force`, it may replace a file.
     """
     check_own(home := session.home)
-    if output.exists() and not force:
+    if exists(output) and not force:
         raise LocalError("{output} exists already; nothing was changed", output=output)
     check_target(output)
     add_node_faults(session)
@@ -114,10 +115,10 @@ def write_proof_file(
         consult(session, [proof.record], mark)  # anybody with the file can read the record
     contradictions = list_contradictions(session, proof.record) if result.view["type"] == "seizure" else []
     no_exhibit = CustodyRequest(only=[bytes(32)])  # its answer names the silent nodes, as `evidence list` does
-    not_heard = send(session, no_exhibit)["not_heard"] if home.key_path.exists() else []
+    not_heard = send(session, no_exhibit)["not_heard"] if exists(home.key_path) else []
     result = replace(result, view=result.view | {"not_heard": not_heard})
     with open_reader(home) as ledger:
-        node_key = read_owner(home.key_path).public if home.key_path.exists() else None  # a bundle or a copy has none
+        node_key = read_owner(home.key_path).public if exists(home.key_path) else None  # a bundle or a copy has none
         maker = (plain_map(author_view(ledger.authority, node_key)) if node_key else {}) | {"time_ms": wall_ms()}
         view = result.view | {"contradictions": contradictions, "made": maker}
         raw = write_proof(_render_page(ledger, view, selection, output.name), proof)

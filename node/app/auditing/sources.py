@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Final
 
 from keys.errors import FormatError, HomeError, LocalError, StorageError
+from keys.paths import exists, is_dir
 from ledger.audit import audit_source
 from ledger.audit.compare import Compared, Comparison, compare, count_missing
 from ledger.audit.older_copies import measure_delays
@@ -80,7 +81,7 @@ class _SourceAuditor:
     def audit(self, path: Path, *, is_named: bool) -> Compared:
         """Audit one source. With `is_named`, the display of progress says which it is."""
         name, charter_file = str(path), self._charter_file
-        if path.is_dir() and was_copied_open(_store_path(path)) and not _can_be_read(_store_path(path)):
+        if is_dir(path) and was_copied_open(_store_path(path)) and not _can_be_read(_store_path(path)):
             raise StorageError(_COPIED)
         with progress(_("indexed")) as bar, ExitStack() as until_checked:
             check = charter_file and until_checked.enter_context(prepare_check(path, self._charter, bar.count))
@@ -94,7 +95,7 @@ class _SourceAuditor:
                 audited = replace(audited, report=checked.added_to(audited.report))
             elif check:
                 self.answers[name] = {"answers": None}
-            elif path.is_dir() and Home(path).search_path.exists():
+            elif is_dir(path) and exists(Home(path).search_path):
                 self.answers[name] = {"index": "unchecked"}
         self.sources[name] = source
         return Compared(name, audited, source.ids_at)
@@ -115,7 +116,7 @@ class _SourceAuditor:
 
 def _store_path(path: Path) -> Path:
     """Return the store of a home, or `path` itself if it is not a home."""
-    return path / "store" if (path / SETTINGS).exists() else path
+    return path / "store" if exists(path / SETTINGS) else path
 
 
 def _can_be_read(store: Path) -> bool:
@@ -129,7 +130,7 @@ def _can_be_read(store: Path) -> bool:
 
 def _why_damaged(path: Path) -> str:
     """Return a known innocent cause of a source's faults, such as a bad copy, or "" if there is none."""
-    if path.is_dir():
+    if is_dir(path):
         return _COPIED if was_copied_open(_store_path(path)) else ""
     with path.open("rb") as file:
         return DAMAGED if is_damaged(file) else ""
@@ -140,7 +141,7 @@ def _open_source(path: Path, charter: Charter, stack: ExitStack) -> tuple[Bundle
 
     Raises LocalError, FormatError or HomeError.
     """
-    if path.is_dir():
+    if is_dir(path):
         if newest := newest_backup(path):
             raise HomeError(
                 "{path} contains dated copies; audit one of them, such as the newest: {newest}",

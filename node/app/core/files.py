@@ -9,6 +9,7 @@ from keys.errors import HomeError, KeyFileError, LocalError
 from keys.files import create_file, discard_durably, replace_file
 from keys.keyfile import KdfCost, KeyOwner, create_key_file
 from keys.mark import mark_path
+from keys.paths import is_dir
 from keys.signing import SigningKey
 from node.app.core.file_input import all_handed, handed
 from node.app.core.input_errors import as_usage_error
@@ -57,7 +58,7 @@ def write_key(path: Path, key: SigningKey, secret: bytes, card: Card, card_file:
 
 def check_folder_of(path: Path) -> None:
     """Raise KeyFileError if the folder of a new key file is missing or read-only. Call it before any prompt."""
-    if not path.parent.is_dir():
+    if not is_dir(path.parent):
         raise KeyFileError("{path} cannot be written: there is no folder {folder}", path=path, folder=path.parent)
     if not os.access(path.parent, os.W_OK, effective_ids=True):
         raise KeyFileError("{path} cannot be written: the folder is read-only for this account", path=path)
@@ -87,7 +88,7 @@ def check_target(path: Path, kind: str = "") -> None:
 def rewrite(path: Path, content: bytes) -> None:
     """Write a hamkor file, in place of an older one of its kind if there is one. Raises LocalError."""
     check_target(path, content.split(b" ", 2)[1].decode("ascii"))
-    if path.is_dir():
+    if is_dir(path):
         raise LocalError("{path} is a folder; give the name of a file", path=path)
     try:
         replace_file(path, content)

@@ -8,6 +8,7 @@ from typing import Final
 
 from keys.errors import LocalError, StorageError
 from keys.files import written_file
+from keys.paths import exists
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger, load
 from node.app.core.files import check_own, check_target
@@ -55,7 +56,7 @@ def write_bundle_file(ledger: Ledger, path: Path, logs: Mapping[PublicKey, int])
     try:
         with written_file(path) as file:
             count = write_bundle(ledger, file.write, logs)
-            if ledger.damage and path.exists():
+            if ledger.damage and exists(path):
                 raise StorageError(
                     "{path} was not overwritten, because part of the store cannot be read; choose another name. "
                     "{damage}",

@@ -5,6 +5,7 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 from keys.errors import HomeError
+from keys.paths import is_dir
 from keys.translatable import translatable
 from node.app.core.file_input import handed
 from node.app.core.interaction import notify, progress
@@ -21,10 +22,10 @@ from node.text.notices import Notice
 def open_untrusted(source: Path, charter: Path | None) -> Iterator[Home]:
     """Yield the home that stands in for `source`, and warn if it is incomplete. A folder may use its own charter."""
     refuse_past(source)
-    if charter is None and not source.is_dir():
+    if charter is None and not is_dir(source):
         hint = translatable("add: --charter FILE")
         raise HomeError("{path} is not a node folder; to read a bundle, give the charter", path=source, hint=hint)
-    if source.is_dir() and (newest := newest_backup(source)):
+    if is_dir(source) and (newest := newest_backup(source)):
         raise HomeError(
             "{path} contains dated copies; give one of them, such as the newest: {newest}", path=source, newest=newest
         )

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from keys.errors import HomeError, LocalError
 from keys.keyfile import read_owner
+from keys.paths import exists
 from keys.translatable import translatable
 from node.app.core.file_input import handed
 from node.app.core.files import card_path, read_card
@@ -25,7 +26,7 @@ from protocol.charter import Charter, SignedCharter, decode_charter_file
 
 def find_existing_key(path: Path, rank: str, name: str, agency: str, unit: str, roles: tuple[str, ...]) -> Card | None:
     """Return the card of the key at `path`. The card may be missing from the disk."""
-    if not path.exists():
+    if not exists(path):
         return None
     owner = read_owner(path)
     name_option = "--title" if rank == "agency" else "--name"
@@ -38,7 +39,7 @@ def find_existing_key(path: Path, rank: str, name: str, agency: str, unit: str, 
             "--unit": (owner.unit, unit),
         },
     )
-    if not card_path(path).exists():
+    if not exists(card_path(path)):
         return Card(rank, owner.public, name, agency, unit, roles)
     card = read_card(card_path(path))
     refuse_differences(
@@ -49,7 +50,7 @@ def find_existing_key(path: Path, rank: str, name: str, agency: str, unit: str, 
 
 def find_existing_charter(path: Path, draft: Charter) -> SignedCharter | None:
     """Return the charter at `path`, with its signatures. Its date and its nonce may differ from the draft's."""
-    if not path.exists():
+    if not exists(path):
         return None
     signed = decode_charter_file(handed(path, "charter"))
     charter = signed.charter
@@ -72,10 +73,10 @@ def find_existing_home(session: Session, plan: NodePlan, network_id: bytes | Non
     """Return the home that the plan describes. Settings that the plan leaves open may have been edited."""
     path = session.new_home_path
     check_new_node(plan)
-    if not (path / SETTINGS).exists() or is_unfinished(Home(path)):
+    if not exists(path / SETTINGS) or is_unfinished(Home(path)):
         return None
     home = open_home(path)
-    if not (home.key_path.exists() and home.card_path.exists()):
+    if not (exists(home.key_path) and exists(home.card_path)):
         raise HomeError("{path} has no node key, so it is a copy or an unfinished node; nothing was changed", path=path)
     owner, settings = read_owner(home.key_path), home.settings
     refuse_differences(

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Final
 
 from keys.errors import HamkorError, LocalError, UsageError
+from keys.paths import exists
 from ledger.authority.evaluate import Authority
 from node.app.core.files import card_path, read_card
 from node.app.core.input_errors import as_usage_error
@@ -90,7 +91,7 @@ def has_node(session: Session) -> bool:
 
 def _is_made_or_closed(path: Path) -> bool:
     try:
-        return (path / SETTINGS).exists()
+        return exists(path / SETTINGS)
     except PermissionError:  # another account's home
         return True
 
@@ -104,7 +105,7 @@ def find_waiting_key_card(session: Session) -> tuple[Path, Card] | None:
     paths += [card_path(path) for path, _owner in officer_keys(session, None)]
     with session.node() as node:
         authority = fetch_people(home.charter(), node).authority
-    cards = ((path, read_card(path)) for path in paths if path.exists())
+    cards = ((path, read_card(path)) for path in paths if exists(path))
     return next(((path, card) for path, card in cards if authority.of(card.key) is None), None)
 
 

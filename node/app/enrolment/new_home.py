@@ -10,6 +10,7 @@ from typing import Final
 from keys.entropy import system_entropy
 from keys.errors import HomeError, LocalError, NetworkMismatchError, UsageError
 from keys.keyfile import COSTS, KdfCost, read_owner
+from keys.paths import exists
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
 from keys.translatable import translatable
 from ledger.authority.evaluate import Authority, Standing
@@ -71,7 +72,7 @@ class NewNodeKey:
 def refuse_home(session: Session, *, plan: NodePlan) -> None:
     """Raise HomeError if the new home already exists, and otherwise do what `check_new_node` does."""
     path = session.new_home_path
-    if (path / SETTINGS).exists() and not is_unfinished(Home(path)):
+    if exists(path / SETTINGS) and not is_unfinished(Home(path)):
         raise HomeError("{path} is already a hamkor node folder; nothing was changed", path=path)
     check_new_node(plan)
 

@@ -8,6 +8,7 @@ from pathlib import Path
 from keys.entropy import system_entropy
 from keys.errors import HamkorError, KeyFileError
 from keys.keyfile import COSTS
+from keys.paths import exists
 from keys.signing import SEED_BYTES, SigningKey
 from ledger.search.language.folding import fold
 from node.api.calls.status import StatusRequest
@@ -28,7 +29,7 @@ def create_key(
     with as_usage_error():
         encode_card_file(card, signer)  # refuses bad names before a passphrase is asked for
     for existing in (path, card_path(path)):
-        if existing.exists():
+        if exists(existing):
             raise KeyFileError("{taken} exists already; nothing was changed: choose another name", taken=existing)
     check_folder_of(path)
     write_key(path, signer, session.passphrase(name, new=True), card, card_path(path), COSTS[kdf])
@@ -50,7 +51,7 @@ def new_key_path(name: str) -> Path:
     """Return an unused path for an officer's key in this account's folder, where commands look for keys."""
     stem = "-".join(re.findall("[a-z0-9]+", fold(name)))[:40] or "officer"
     paths = numbered_paths(account_folder() / stem, ".key")
-    return next(path for path in paths if not path.exists() and not card_path(path).exists())
+    return next(path for path in paths if not exists(path) and not exists(card_path(path)))
 
 
 def roles_of(rank: str, roles: Iterable[str]) -> tuple[str, ...]:

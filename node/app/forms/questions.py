@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from keys.errors import UsageError
+from keys.paths import is_file
 from ledger.records.exhibit_accounts import CLAIM_FIELDS
 from ledger.records.imported import IMPORT_FIELDS
 from ledger.records.lookalikes import LOOKALIKES
@@ -344,7 +345,7 @@ def photo_of(text: str) -> Value:
     path = Path(text.strip("'\"").replace("\\ ", " "))  # as a file manager drops it into a terminal
     with suppress(RuntimeError):  # the name begins with "~", but no such account exists
         path = path.expanduser()
-    if not path.is_file():
+    if not is_file(path):
         raise UsageError("there is no file {path}", path=path)
     return str(path.resolve())
 

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Final, Protocol
 
 from keys.errors import BusyError, LocalError
+from keys.paths import exists
 from node.system.subprocesses import python
 
 START_WAIT_S: Final = 60.0
@@ -40,7 +41,7 @@ def serves(home: Path, process: NodeProcess | None) -> bool:
     if process is not None and process.poll() is not None:
         text = (home / "output").read_text(errors="replace").strip()
         raise LocalError("node {unit} did not start: {why}", unit=home.name, why=text[-300:])
-    return (home / "control.sock").exists()
+    return exists(home / "control.sock")
 
 
 def end(processes: Sequence[NodeProcess]) -> None:

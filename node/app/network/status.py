@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from shlex import join
 
+from keys.paths import exists, is_file
 from keys.translatable import split_advice
 from node.api.calls.status import StatusAnswer
 from node.home.command_lines import command_for, start_command
@@ -55,11 +56,11 @@ def next_command(home: Home) -> str:
     A bundle cannot run, and gets "".
     """
     home = home if home.source is None else Home(home.source)
-    if home.path.is_file():
+    if is_file(home.path):
         return ""
     if is_copy(home):
         return join(["hamkor", "restore", str(home.path)])
-    return start_command(home.path) if is_closed(home) or home.key_path.exists() else command_for(home.path, "rekey")
+    return start_command(home.path) if is_closed(home) or exists(home.key_path) else command_for(home.path, "rekey")
 
 
 def sentence(answer: StatusAnswer, start: str = "hamkor run") -> str:

@@ -6,6 +6,7 @@ This process reads the node's index from its file, and decrypts the sealed recor
 from collections.abc import Iterator
 from contextlib import ExitStack, closing, contextmanager
 
+from keys.paths import is_file
 from ledger.entries.in_memory import InMemory
 from ledger.search.sqlite.projection import MemoryIndex
 from node.api.masking import content_rows, hide_or_collect
@@ -61,7 +62,7 @@ def open_private_search(session: Session, node: Node) -> Iterator[PrivateSearch]
     sealed = fetch(home, node, None if signer else ())
     view = sealed.open(signer) if signer is not None and sealed.entries else None
     with ExitStack() as stack:
-        has_access = not is_closed(home) and home.search_path.is_file()
+        has_access = not is_closed(home) and is_file(home.search_path)
         if has_access:
             ledger = stack.enter_context(open_reader(home))
             plain = RequestRouter(ledger, stack.enter_context(closing(open_node_index(home, ledger))))

@@ -12,6 +12,7 @@ from zipfile import ZipFile, is_zipfile
 
 import exifread
 
+from keys.paths import is_file
 from node.app.core.interaction import QuestionKind, YesOrNo, insist
 from node.app.core.session import Session
 from node.text.i18n import _
@@ -42,7 +43,7 @@ def confirm_position(session: Session, path: Path, name: str) -> None:
 
 def _find_position(path: Path) -> str:
     """Return a sentence if a file has coordinates among its metadata, or may have."""
-    if not (path.is_file() and os.access(path, os.R_OK)) or path.stat().st_size > FILE_BYTES_MAX:
+    if not (is_file(path) and os.access(path, os.R_OK)) or path.stat().st_size > FILE_BYTES_MAX:
         return ""  # attaching it will say what is wrong
     try:
         has_position = any(map(_has_position, _read_with_members(path)))

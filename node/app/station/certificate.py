@@ -17,6 +17,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 
 from keys.errors import UsageError
 from keys.files import replace_file
+from keys.paths import exists
 from node.app.station.folder import changing_folder, station_folder
 from node.system.clock import machine_ms
 from node.text.i18n import _
@@ -46,7 +47,7 @@ def load_tls(host: str) -> ssl.SSLContext:
     """Return the server's TLS settings. The first call for a host creates its certificate. Raises UsageError."""
     path = pem_path(host)
     with changing_folder():
-        if not path.exists():
+        if not exists(path):
             for new_path, content in zip((authority_path(host), path), _create_certificates(host), strict=True):
                 replace_file(new_path, content)
     context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)

@@ -14,6 +14,7 @@ from keys.entropy import system_entropy
 from keys.errors import LocalError, UsageError
 from keys.files import delete_durably, replace_file
 from keys.keyfile import COSTS, read_cost
+from keys.paths import exists
 from keys.translatable import translatable
 from node.app.core.session import Session
 from node.app.station.folder import changing_folder, last_served, log_event, station_folder
@@ -137,7 +138,7 @@ def unpair_file(path: Path, why: str) -> None:
 def update_device(path: Path, device: PairedDevice) -> None:
     """Save a device's new state, unless it was unpaired meanwhile. Raises OSError."""
     with changing_folder():
-        if path.exists():
+        if exists(path):
             _write(path, device)
 
 

@@ -14,6 +14,7 @@ from typing import Final
 from keys.entropy import system_entropy
 from keys.errors import UsageError
 from keys.files import replace_file
+from keys.paths import exists
 from keys.translatable import translatable
 from node.app.core.officer_files import read_own
 from node.app.core.session import Session
@@ -75,7 +76,7 @@ def set_lock_minutes(minutes: int) -> None:
 def tab_secret(device_file: Path, officer_key: bytes) -> str:
     """Return the key for what an officer has left unsent in a device's tabs. It is the same after a restart."""
     with changing_folder() as folder:
-        if not (path := folder / "tabs.secret").exists():
+        if not exists(path := folder / "tabs.secret"):
             replace_file(path, system_entropy(32))
         return hmac.new(path.read_bytes(), officer_key + device_file.name.encode(), "sha256").hexdigest()
 

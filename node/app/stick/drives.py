@@ -9,6 +9,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
+from keys.paths import is_dir
+
 MOUNT_TABLE: Final = Path("/proc/self/mounts")
 _MEDIA_FOLDERS: Final = ("/media", "/run/media", "/mnt")  # udisks mounts below the first two, and people below the last
 
@@ -23,7 +25,7 @@ def find_drives() -> list[MountedDrive]:
     """Return the removable drives to which this account can write."""
     drives = []
     for path in dict.fromkeys(_list_mount_points()):
-        if any(map(path.is_relative_to, _MEDIA_FOLDERS)) and os.access(path, os.W_OK) and path.is_dir():
+        if any(map(path.is_relative_to, _MEDIA_FOLDERS)) and os.access(path, os.W_OK) and is_dir(path):
             with suppress(OSError):  # it was pulled out just now
                 drives.append(MountedDrive(path, shutil.disk_usage(path).free))
     return drives

@@ -5,6 +5,7 @@ from pathlib import Path
 from shlex import join
 
 from keys.errors import HamkorError, LocalError
+from keys.paths import is_dir, is_file
 from keys.signing import SigningKey
 from node.api.calls.news import ANSWER_STEPS, NewsRequest
 from node.api.request import send
@@ -29,10 +30,10 @@ def exchange_with_stick(session: Session, folder: Path) -> StickResult:
     """Import what is in a stick's folder, and write there what other nodes lack. See `ExchangeReport.failure`."""
     home = session.home
     check_own(home)
-    if folder.is_file():
+    if is_file(folder):
         command = command_for(home.path, join(["stick", str(folder.parent)]))
         raise LocalError("{path} is a file; give the folder that contains it: {command}", path=folder, command=command)
-    if not folder.is_dir():
+    if not is_dir(folder):
         raise LocalError(
             "there is no folder {folder}: plug in the USB drive, and give the path of its folder", folder=folder
         )

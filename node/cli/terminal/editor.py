@@ -13,6 +13,7 @@ from pathlib import Path
 
 from keys.errors import LocalError, UsageError, is_kept
 from keys.files import delete_durably, replace_file, secret_folder
+from keys.paths import exists
 from keys.translatable import translatable
 from node.app.core.draft_cipher import decrypt_draft, encrypt_draft
 from node.app.core.officer_files import own_file, write_own
@@ -128,7 +129,7 @@ def typed(
     try:
         yield text
     except BaseException as error:
-        if path.exists() and not is_kept(error):
+        if exists(path) and not is_kept(error):
             note(_("your text is saved in {path}: to continue, run the same command again").format(path=path))
         else:
             text.forget()

@@ -15,6 +15,7 @@ from typing import Final
 
 from keys.errors import LocalError, UsageError
 from keys.files import delete_durably, owned_folder
+from keys.paths import exists
 from ledger.authority.evaluate import Standing
 from ledger.entries.as_of import Lacking, checkpoint_at, lacking, replay
 from ledger.entries.checkpoint_store import Stated, latest, survey
@@ -197,9 +198,9 @@ def _get_or_build_copy(home: Home, ledger: Ledger, stated: Stated) -> Path | Non
     path = home.pasts_path / stated.id.hex()
     try:
         with _lock_folder(home.pasts_path):
-            if path.exists() and not _has_current_erasures(path, ledger):
+            if exists(path) and not _has_current_erasures(path, ledger):
                 delete_durably(path)
-            if not path.exists():
+            if not exists(path):
                 for leftover in home.pasts_path.glob(".*.part"):  # of a run that was interrupted
                     delete_durably(leftover)
                 part = path.with_name(f".{path.name}.part")

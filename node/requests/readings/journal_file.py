@@ -20,6 +20,7 @@ from typing import Any, Final, NamedTuple
 
 from keys.errors import LocalError
 from keys.files import give_to_owner, sync_folder, written_file
+from keys.paths import exists
 from keys.signing import PublicKey
 from ledger.storage import Storage
 from node.requests.readings.journal_copy import read_ends, read_rows
@@ -80,7 +81,7 @@ def open_journal(
     """
     try:
         while True:
-            must_exist = create or (not path.exists() and bool(update(_Copy(storage).tally).pending))
+            must_exist = create or (not exists(path) and bool(update(_Copy(storage).tally).pending))
             with _locked(path, create=must_exist) as descriptor:
                 file = JournalFile(path, descriptor, storage)
                 if file.load(update):
@@ -285,7 +286,7 @@ def _locked(path: Path, *, create: bool) -> Iterator[int | None]:
             if create and not path.is_symlink():
                 give_to_owner(descriptor, path)
             fcntl.flock(descriptor, fcntl.LOCK_EX)
-            if path.exists() and os.path.samestat(os.fstat(descriptor), path.stat()):
+            if exists(path) and os.path.samestat(os.fstat(descriptor), path.stat()):
                 yield descriptor
                 return
         finally:

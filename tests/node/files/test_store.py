@@ -10,7 +10,7 @@ import pytest
 
 from keys.errors import FormatError, LocalError
 from keys.signing import PublicKey
-from node.files.store import ANSWER_WAIT_S, DISK_WAIT_S, LACK_WAIT_S, UNDER_WAY_MAX, Exchange, FileStore, is_file
+from node.files.store import ANSWER_WAIT_S, DISK_WAIT_S, LACK_WAIT_S, UNDER_WAY_MAX, Exchange, FileStore, has_content
 from protocol.limits import CHUNK_BYTES_MAX
 
 PEERS = [PublicKey(bytes([number]) * 32) for number in range(3)]
@@ -309,9 +309,9 @@ def test_only_the_same_ordinary_file_is_taken_for_one_that_is_there(tmp_path: Pa
     (tmp_path / "link").symlink_to(tmp_path / "a")
     os.mkfifo(tmp_path / "pipe")
     whole = sha256(b"x").digest()
-    assert is_file(tmp_path / "a", 1, whole)
-    assert not is_file(tmp_path / "a", 1, bytes(32))
-    assert not any(is_file(tmp_path / name, 1, whole) for name in ("link", "pipe", "none", "."))
+    assert has_content(tmp_path / "a", 1, whole)
+    assert not has_content(tmp_path / "a", 1, bytes(32))
+    assert not any(has_content(tmp_path / name, 1, whole) for name in ("link", "pipe", "none", "."))
 
 
 def test_file_that_is_deleted_for_good_is_wanted_no_longer_and_what_comes_of_it_is_not_taken(

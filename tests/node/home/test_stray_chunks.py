@@ -15,6 +15,8 @@ from node.home.stray_chunks import UNDER_WAY_S, sweep_home
 from protocol.limits import CHUNK_BYTES_MAX
 from tests.support.sealed_town import town as town
 
+pytestmark = pytest.mark.live  # the machine's clock dates the files
+
 
 class Folder:
     def __init__(self, path):

@@ -5,6 +5,7 @@ from pathlib import Path
 from shlex import join
 
 from keys.errors import LocalError
+from keys.paths import exists
 from node.app.admin.copy import make_copy, remove_partial_backups
 from node.app.core.files import numbered_paths
 from node.cli.parsing.arguments import Parser, add_why, runs
@@ -27,12 +28,12 @@ def declare(parser: Parser) -> None:
 
 def backup(session: TerminalSession, *, folder: Path) -> int:
     """Put a dated copy of the home into `folder`, and print the command that restores it."""
-    if (folder / SETTINGS).exists():  # `restore` and `audit` would take the folder itself, and not the newest copy
+    if exists(folder / SETTINGS):  # `restore` and `audit` would take the folder itself, and not the newest copy
         raise LocalError("{path} is a node folder or a copy of one; give another folder for backups", path=folder)
     for partial in remove_partial_backups(session.home, folder):
         note(_("{path} is an unfinished backup, and cannot be deleted").format(path=partial))
     moment = datetime.fromtimestamp(machine_ms() // 1000, UTC).astimezone()
-    dated = next(path for path in numbered_paths(folder / f"hamkor-{moment:%Y-%m-%d-%H%M%S}") if not path.exists())
+    dated = next(path for path in numbered_paths(folder / f"hamkor-{moment:%Y-%m-%d-%H%M%S}") if not exists(path))
     status = print_copy(session, make_copy(session, dated))
     if session.home.is_on_same_disk(dated):
         note(_("This backup is on the node's own disk, and would be lost with it. Copy it to another disk."))

@@ -5,6 +5,7 @@ from pathlib import Path
 from shlex import join
 
 from keys.errors import UsageError
+from keys.paths import exists
 from ledger.authority.evaluate import Authority, Standing
 from node.app.admin.restore import RestoreResult, find_restored_node, next_name, open_copy, read_copy, restore_node
 from node.app.core.interaction import Unranked, can_ask, choose
@@ -50,7 +51,7 @@ def restore(session: TerminalSession, *, copy: Path, plan: NodePlan, if_missing:
     if if_missing and (existing := find_restored_node(session, copy, plan)):
         return report_existing_home(session, existing)
     source, path = open_copy(copy, session.new_home_path), session.new_home_path
-    is_in_place = path.exists() and path.samefile(source.path)
+    is_in_place = exists(path) and path.samefile(source.path)
     if is_in_place:
         check_new_node(plan)
     else:

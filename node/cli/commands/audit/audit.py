@@ -10,6 +10,7 @@ from typing import Final
 from keys.errors import HamkorError, KeyFileError, LocalError
 from keys.files import replace_file
 from keys.keyfile import load_key_file, read_owner
+from keys.paths import exists, is_file
 from keys.signing import SigningKey
 from keys.translatable import translatable
 from ledger.audit.compare import Compared, Comparison
@@ -85,7 +86,7 @@ def audit(
     try:
         trusted, charter_file = read_charter(charter)
         for path in (csv, html):
-            if path is not None and path.exists():
+            if path is not None and exists(path):
                 raise LocalError("{path} exists already; nothing was changed", path=path)
         audit_run = _AuditRun(session, trusted, sources=sources, resume=resume, key=key, since=since)
     except HamkorError as error:
@@ -133,7 +134,7 @@ class _AuditRun:
         self._resume: Path = resume or Path(f"{sources[0].name or 'ledger'}.resume")
         self._charter = charter
         self._journal = Journal(charter.network_id)
-        if resume is not None and resume.exists():
+        if resume is not None and exists(resume):
             self._journal = read_journal(
                 read_file(resume, JOURNAL_BYTES_MAX, "the progress file of an audit"), charter.network_id
             )
@@ -175,7 +176,7 @@ class _AuditRun:
         """Save the progress in the resume file, and return whether that worked. A full disk does not stop the audit."""
         if not self._journal.met:
             return False
-        if self._resume.exists() and not self._is_own_resume_file():
+        if exists(self._resume) and not self._is_own_resume_file():
             note(
                 "hamkor: "
                 + _("{file} is not this audit's progress file, and was not overwritten").format(file=self._resume)
@@ -223,7 +224,7 @@ def _unlock_reader_key(session: TerminalSession, *, key: Path) -> SigningKey:
 
 def _parse_since(since: str | None) -> CheckpointName | None:
     """Parse --since: the beginning of an id, or a file with a signed note."""
-    if since is None or (not Path(since).is_file() and set(since) <= set("0123456789abcdef")):
+    if since is None or (not is_file(Path(since)) and set(since) <= set("0123456789abcdef")):
         return since
     return read_note(read_file(Path(since), NOTE_BYTES_MAX, "a signed note"))
 

@@ -4,6 +4,7 @@ from pathlib import Path
 
 from keys.entropy import system_entropy
 from keys.errors import AdmissionError, LocalError
+from keys.paths import exists
 from keys.translatable import translatable
 from node.app.admin.founding import unlock_founder
 from node.app.core.file_input import begins, handed
@@ -122,7 +123,7 @@ def merge(session: TerminalSession, *, charters: list[Path], output: Path, if_mi
     first, *others = [_read_charter(path) for path in charters]
     for other in others:
         first = merge_charters(first, other)
-    if if_missing and output.exists():
+    if if_missing and exists(output):
         existing = _read_charter(output)
         signers = (name for name in first.signatures if is_signed_by(first, name))
         lacking = sorted(name for name in signers if not is_signed_by(existing, name))

@@ -21,6 +21,7 @@ from typing import Final, Protocol
 from keys.entropy import system_entropy
 from keys.errors import FormatError, HomeError, LocalError, NetworkMismatchError, UsageError
 from keys.keyfile import KeyOwner, read_owner
+from keys.paths import exists, is_dir
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
 from node.app.admin.council import is_unanimous
 from node.app.admin.founding import FoundingKey, check_root_key, draw_root_key, save_root_key
@@ -209,7 +210,7 @@ def _check_founded_as_planned(home: Home, plan: FoundingPlan) -> None:
             "--count": (str(len(charter.agencies)), plan.count),
             "--threshold": (charter.threshold, plan.threshold),
             "--title": (founder.title if founder else "", plan.title),
-            "--key": (founder.key if founder else "", read_owner(key_path).public if key_path.exists() else None),
+            "--key": (founder.key if founder else "", read_owner(key_path).public if exists(key_path) else None),
         },
     )
 
@@ -543,7 +544,7 @@ def _ask_agency(*, hosts: bool, plan: FoundingPlan) -> None:
     """Ask for the parts of the plan that no option gave. The network's details are asked only if `hosts` is true."""
     if plan.agency is None:
         plan.agency = _ask_short_name()
-    if plan.title is None and not (plan.key or Path(f"{plan.agency}.key")).exists():  # else the key knows it
+    if plan.title is None and not exists(plan.key or Path(f"{plan.agency}.key")):  # else the key knows it
         plan.title = ask_option("title", _("Its full name?"))
     if hosts:
         if plan.network is None:
@@ -581,7 +582,7 @@ def _check_plan(session: TerminalSession, plan: FoundingPlan, *, hosts: bool) ->
         raise UsageError("--threshold must be from 1 to {count}, the number of agencies", count=plan.guests + 1)
     path = session.new_home_path.absolute()
     folder = next(ancestor for ancestor in (path, *path.parents) if os.path.lexists(ancestor))
-    if not folder.is_dir() or not os.access(folder, os.W_OK | os.X_OK):
+    if not is_dir(folder) or not os.access(folder, os.W_OK | os.X_OK):
         raise HomeError(
             "cannot create the node folder {path}: this account cannot write to {folder}", path=path, folder=folder
         )
@@ -590,7 +591,7 @@ def _check_plan(session: TerminalSession, plan: FoundingPlan, *, hosts: bool) ->
 def _open_or_create_root_key(session: TerminalSession, *, plan: FoundingPlan) -> tuple[SigningKey, KeyOwner, Path]:
     """Unlock the agency's root key, or create it if its file does not exist. Return it with its owner and path."""
     path: Path = plan.key or Path(f"{plan.agency}.key")
-    if path.exists():
+    if exists(path):
         check_root_key(path, plan.agency)
         return *session.unlock(path, "agency"), path
     signer, card = draw_root_key(path, plan.title or "", plan.agency or "")

@@ -8,6 +8,7 @@ from typing import Final
 
 from keys.errors import BusyError, HamkorError, UsageError
 from keys.keyfile import KeyOwner
+from keys.paths import exists
 from node.api.calls.members import VisitAnswer, VisitorFile, VisitRequest
 from node.api.request import send
 from node.app.admin.acts import sign_acts, unlock_certifier
@@ -169,7 +170,7 @@ def _save_card_for_agency(
 ) -> int:
     """Save a guest's card in a new file, for its agency to certify elsewhere, and say why it was not certified here."""
     card = decode_card_file(card_file)
-    path = next(path for path in numbered_paths(Path(card.name.replace("/", "-")), ".card") if not path.exists())
+    path = next(path for path in numbered_paths(Path(card.name.replace("/", "-")), ".card") if not exists(path))
     write_new(path, card_file)
     send(node, VisitRequest(secret=secret, state="waits"))
     if session.json:

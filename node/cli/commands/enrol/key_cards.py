@@ -3,6 +3,7 @@
 from pathlib import Path
 
 from keys.keyfile import MAGIC, load_key_file, read_owner
+from keys.paths import exists
 from keys.translatable import translatable
 from node.app.admin.passphrase import change_passphrase
 from node.app.core.file_input import begins
@@ -33,7 +34,7 @@ def new_key(
     """Create a key file and its card, print where they are, and return exit status 0."""
     existing = find_existing_key(path, rank, name, agency, unit, roles) if if_missing else None
     card = existing or make_key(session, path, rank, name, agency, unit, roles, kdf=kdf)
-    if not card_path(path).exists():
+    if not exists(card_path(path)):
         _recreate_card(session, path, roles)
     if session.json:
         files = {"key_file": str(path), "card": str(card_path(path))}
@@ -129,7 +130,7 @@ def show_card(session: TerminalSession, *, card: Path) -> int:
     """Run `agency card` or `officer card`, which shows a card given its file or key file. A lost card is recreated."""
     path: Path = card
     if begins(path, MAGIC):
-        if not card_path(path).exists():
+        if not exists(card_path(path)):
             _recreate_card(session, path)
         path = card_path(path)
     content = read_card(path)

@@ -4,6 +4,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from keys.errors import HamkorError, LocalError
+from keys.paths import exists
 from node.app.core.files import card_path, read_card
 from node.app.core.interaction import agreed
 from node.app.core.typed_text import text_of
@@ -48,7 +49,7 @@ def waiting_key(session: TerminalSession, name: str | None) -> Path | None:
         return None
     for path, owner in session.found_keys().items():
         question = _("The key of {name} already exists, but is not certified yet. Send its card now?")
-        is_waiting = authority.of(owner.public) is None and card_path(path).exists()
+        is_waiting = authority.of(owner.public) is None and exists(card_path(path))
         if is_waiting and name in (None, owner.name) and agreed(question.format(name=owner.name)):
             return path
     return None

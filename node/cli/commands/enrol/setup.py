@@ -8,6 +8,7 @@ so an agency whose only node has died can come back through any other.
 from pathlib import Path
 
 from keys.errors import HamkorError, LocalError, UsageError
+from keys.paths import exists
 from keys.signing import PublicKey
 from ledger.authority.evaluate import Authority
 from node.app.admin.founding import certify_new_node, finish_setup
@@ -64,7 +65,7 @@ def declare(parser: Parser) -> None:
 def setup(session: TerminalSession, *, invitation: list[str], plan: NodePlan, if_missing: bool = False) -> int:
     """Run `hamkor setup`, asking for missing options. Return 1 if it is the wrong network or the host refuses."""
     words: list[str] = invitation
-    may_exist = if_missing and Home(session.new_home_path).settings_path.exists()
+    may_exist = if_missing and exists(Home(session.new_home_path).settings_path)
     if not may_exist:
         refuse_home(session, plan=plan)
         confirm_own_node(session)
@@ -73,7 +74,7 @@ def setup(session: TerminalSession, *, invitation: list[str], plan: NodePlan, if
             raise UsageError("--if-missing needs an invitation file, because a code works only once")
         return _set_up_by_code(session, Visit(words, plan.proxy), plan=plan)
     path = Path(words[0])
-    if path != Path("-") and not path.exists():
+    if path != Path("-") and not exists(path):
         raise UsageError("there is no file {word}; to use a code, give an address and five words", word=words[0])
     received = decode_invitation(handed(path, "invitation"))
     charter = verify_charter(decode_charter_file(received.charter_file))

@@ -10,6 +10,7 @@ from pathlib import Path
 from shlex import join
 
 from keys.errors import LocalError, UsageError
+from keys.paths import is_file
 from keys.translatable import translatable
 from node.app.tables.column_maps import written_map
 from node.app.tables.editions import UndoneEdition, list_editions, undo_edition
@@ -38,7 +39,7 @@ def import_file(
     if file is None:
         raise UsageError("which file? give its name, or - for standard input")
     if _is_bundle_or_missing(file):
-        if options.readers and file.is_file():
+        if options.readers and is_file(file):
             raise UsageError("a bundle is imported as it was signed, so it cannot be sealed")
         return import_bundle(session, file=file)
     with named_file(file) as (path, file_name):
@@ -162,7 +163,7 @@ def _is_bundle_or_missing(path: Path) -> bool:
     """Return whether the path is one of hamkor's own files, or no file at all. The bundle import reports errors."""
     if str(path) == "-":
         return False
-    if not path.is_file():
+    if not is_file(path):
         return True
     with path.open("rb") as file:
         return file.read(7) == b"hamkor "

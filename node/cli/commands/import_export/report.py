@@ -6,6 +6,7 @@ from pathlib import Path
 
 from keys.errors import LocalError, UsageError
 from keys.files import written_file
+from keys.paths import exists
 from ledger.search.language.periods import parse_last_hours, parse_period
 from node.app.analysis.report import gather_report
 from node.app.core.files import check_target, numbered_paths
@@ -83,7 +84,7 @@ def report(
 
 def _unused_file_name() -> Path:
     stem = f"report-{when(wall_ms()).replace(' ', '-').replace(':', '')}"
-    return next(path for path in numbered_paths(Path(stem), ".html") if not path.exists())
+    return next(path for path in numbered_paths(Path(stem), ".html") if not exists(path))
 
 
 def _ask_period() -> str:
