@@ -22,7 +22,7 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, Phase, settings
 
-import node.transport.ecdsa  # noqa: F401  # before any test imports libp2p
+import node.transport.libp2p_patches  # noqa: F401  # before any test imports libp2p
 from keys import unlocked_key
 from node.cli.terminal.startup import use_terminal
 from node.system import clock

@@ -13,12 +13,12 @@ from typing import Final
 
 from keys.files import written_file
 from keys.paths import is_dir, is_file
-from node.package.folder import GLIBC_MINOR, PYTHONS
+from node.package.folder import GLIBC_MINOR
 from node.package.share import DOCS, NOTICES
 
 DEBIAN_MACHINES: Final = {"x86_64": "amd64", "aarch64": "arm64"}
 _DEBIAN: Final = Path(__file__).with_name("debian")
-_SCRIPTS: Final = ("postinst", "prerm", "postrm")
+_SCRIPTS: Final = ("preinst", "postinst", "prerm", "postrm")
 
 
 def write_tar(folder: Path, out: Path, version: str, machine: str) -> Path:
@@ -67,7 +67,6 @@ def write_deb(folder: Path, out: Path, version: str, machine: str) -> Path:
 
 def control(version: str, machine: str, size_kib: int) -> str:
     """The control file of the .deb."""
-    major, minor = PYTHONS[-1].split(".")
     return (
         (_DEBIAN / "control")
         .read_text()
@@ -77,8 +76,6 @@ def control(version: str, machine: str, size_kib: int) -> str:
             machine=DEBIAN_MACHINES[machine],
             size_kib=size_kib,
             glibc=f"2.{GLIBC_MINOR}",
-            python_first=PYTHONS[0],
-            python_beyond=f"{major}.{int(minor) + 1}",
         )
     )
 

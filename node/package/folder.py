@@ -1,8 +1,4 @@
-"""The folder that runs wherever it lies: the command `hamkor`, the program in `lib/`, its documents in `share/`.
-
-It serves several versions of Python, so that one package outlives an upgrade of Debian. Their compiled modules carry
-the version in their names and lie side by side; all other files are the same for each.
-"""
+"""The folder that runs wherever it lies: the command `hamkor`, the program in `lib/`, its documents in `share/`."""
 
 import subprocess
 import sys
@@ -12,22 +8,18 @@ from shutil import copyfile, copytree, ignore_patterns, rmtree
 from tempfile import TemporaryDirectory
 from typing import Final
 
-from keys.paths import exists, is_dir, is_file
+from keys.paths import is_dir
+from node.package.bundle import BUNDLE_LOCK
 from node.package.share import write_share
 from node.package.version import build_version
 
-PYTHONS: Final = ("3.11", "3.12", "3.13", "3.14", "3.15")  # from that of Debian 12 to the latest
+PYTHON: Final = "3.15"  # the command `hamkor` and the scripts in debian/ name it too
 GLIBC_MINOR: Final = 28  # no wheel may need a newer glibc than 2.28
 RUN_LOCK: Final = "requirements-run.lock"
 _FLOORS: Final = ("keys", "protocol", "ledger", "node", "sim")
 _PLAIN_SOURCES: Final = "python-baseconv,varint"  # have no wheels, and nothing to compile
 _UNUSED: Final = (  # what wheels bring along and nothing imports
     "bin",
-    "docs",
-    "examples",
-    "interop",
-    "newsfragments",
-    "stubs",
     "*-stubs",
     "Crypto/SelfTest",
     "*/tests",
@@ -41,29 +33,26 @@ class PackageError(Exception):
 def make_folder(source: Path, folder: Path, machine: str) -> None:
     """Make the folder from the repository `source`, for a processor such as x86_64. Raises PackageError."""
     lib = folder / "lib"
+    _install(lib, _locked(source, machine))
     with TemporaryDirectory(prefix="hamkor-package-") as scratch:
-        for python in PYTHONS:
-            _install(Path(scratch, python), _locked(source, python, machine))
-            merge(Path(scratch, python), lib)
-        _install(Path(scratch, "own"), [str(copy_source(source, Path(scratch, "source")))])
-        merge(Path(scratch, "own"), lib)
+        _install(lib, [str(copy_source(source, Path(scratch, "source")))])
     for origin in lib.glob("hamkor-*.dist-info/direct_url.json"):  # names a folder of this build
         origin.unlink()
-    for record in lib.glob("*.dist-info/RECORD"):  # lists the files for one Python only
+    for record in lib.glob("*.dist-info/RECORD"):  # lists files that were deleted, with a path of this build in them
         record.unlink()
-    command = Path(__file__).with_name("hamkor").read_text()
-    (folder / "hamkor").write_text(command.replace("@PYTHONS@", " ".join(PYTHONS)))
+    copyfile(Path(__file__).with_name("hamkor"), folder / "hamkor")
+    copyfile(Path(__file__).with_name("hamkor-start"), lib / "hamkor-start")
     copyfile(source / "LICENSE", folder / "LICENSE")
     write_share(source, folder / "share", Path(sys.executable).with_name("hamkor"), lib)
     for path in (folder, *folder.rglob("*")):
         path.chmod(0o755 if is_dir(path) or path == folder / "hamkor" else 0o644)
 
 
-def _locked(source: Path, python: str, machine: str) -> list[str]:
-    """What makes pip take the locked packages for another Python and processor than its own."""
+def _locked(source: Path, machine: str) -> list[str]:
+    """What makes pip take the locked packages for another processor than its own."""
     systems = [*(f"manylinux_2_{minor}" for minor in range(GLIBC_MINOR, 4, -1)), "manylinux2014"]
     return [
-        f"--python-version={python}",
+        f"--python-version={PYTHON}",
         *(f"--platform={system}_{machine}" for system in systems),
         "--only-binary=:all:",
         f"--no-binary={_PLAIN_SOURCES}",
@@ -80,7 +69,7 @@ def copy_source(source: Path, copy: Path) -> Path:
     """
     for name in _FLOORS:
         copytree(source / name, copy / name, ignore=ignore_patterns("__pycache__"))
-    for name in ("pyproject.toml", "setup.py", "README.md", "LICENSE"):
+    for name in ("pyproject.toml", "setup.py", "README.md", "LICENSE", BUNDLE_LOCK):
         copyfile(source / name, copy / name)
     (copy / "PKG-INFO").write_text(f"Version: {build_version(source)}\n")  # as in an sdist: it has no .git
     return copy
@@ -96,19 +85,3 @@ def _install(target: Path, wanted: Sequence[str]) -> None:
             rmtree(path)
         else:
             path.unlink(missing_ok=True)
-
-
-def merge(installed: Path, lib: Path) -> None:
-    """Move the files for one more Python into `lib`. Raises PackageError where two Pythons need one name.
-
-    Of a module for Python's stable interface (abi3) the first stays: it serves all later versions.
-    """
-    for file in sorted(path for path in installed.rglob("*") if is_file(path)):
-        name = file.relative_to(installed)
-        if not exists(lib / name):
-            (lib / name).parent.mkdir(parents=True, exist_ok=True)
-            file.rename(lib / name)
-        elif name.parts[0].endswith(".dist-info") or name.name.endswith(".abi3.so"):
-            continue
-        elif file.read_bytes() != (lib / name).read_bytes():
-            raise PackageError(f"{name} differs between two versions of Python, so one folder cannot serve both")

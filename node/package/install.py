@@ -103,7 +103,7 @@ def _check_ownership(prefix: Path) -> None:
 def _make_environment(source: Path, environment: Path, source_copy: Path) -> None:
     command, variables = python("venv", "--clear", str(environment))
     if subprocess.run(command, env=variables, check=False).returncode:
-        raise PackageError(f"cannot create a virtual environment in {environment}; on Debian, install python3-venv")
+        raise PackageError(f"cannot create a virtual environment in {environment}; this Python needs its module venv")
     pip = [str(environment / "bin/pip"), "install", "--quiet", "--disable-pip-version-check"]
     for wanted in (
         ["--require-hashes", "-r", str(source / "requirements-build.lock")],

@@ -9,6 +9,7 @@ from shutil import copyfile
 from typing import Final
 
 from keys.paths import is_file
+from node.package.bundle import BUNDLE_FOLDER
 
 # Paths below a `share` folder such as /usr/share.
 DOCS: Final = "doc/hamkor"
@@ -54,7 +55,7 @@ def _completion_script(command: Path, shell: str) -> str:
 def licence_notices(lib: Path) -> str:
     """Return the name, version, licence and licence texts of every package in `lib` other than hamkor."""
     sections = ["hamkor is distributed with the packages below. Each has its own licence.\n"]
-    for folder in sorted(lib.glob("*.dist-info")):
+    for folder in sorted([*lib.glob("*.dist-info"), *lib.glob(f"{BUNDLE_FOLDER}/*.dist-info")]):
         metadata = Distribution.at(folder).metadata
         if metadata["Name"] != "hamkor":
             sections.append("\n".join([_RULE, *_heading(metadata), _RULE, "", *_licence_texts(folder)]))
@@ -73,4 +74,4 @@ def _licence_texts(folder: Path) -> Iterator[str]:
     for path in sorted(folder.rglob("*")):
         name = path.relative_to(folder).as_posix()
         if is_file(path) and any(word in name.lower() for word in _LICENCE_WORDS):
-            yield f"--- {name} ---\n{path.read_text('utf-8', errors='replace').strip()}\n"
+            yield f"--- {name} ---\n{path.read_text(errors='replace').strip()}\n"

@@ -20,7 +20,6 @@ from typing import Protocol
 
 import trio
 
-import node.transport.ecdsa  # noqa: F401  # before libp2p
 from keys.errors import RemoteError
 from keys.signing import PublicKey
 from node.home.addresses import address_of

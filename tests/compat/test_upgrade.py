@@ -19,6 +19,7 @@ import pytest
 
 from keys.errors import AdmissionError, BusyError, HomeInUseError
 from node.home import Home
+from node.package.bundle import BUNDLE_FOLDER
 from protocol.version import THIS
 from tests.support.cluster import HANGS_S, Cluster, Node, seeded, until
 from tests.support.erasures import chunks
@@ -47,6 +48,7 @@ def next_program(folder: Path) -> Path:
     """The source of a later program. With RASH in its environment it signs its new act without asking who knows it."""
     for floor in ("keys", "protocol", "ledger", "node", "sim"):
         shutil.copytree(ROOT / floor, folder / floor, ignore=shutil.ignore_patterns("__pycache__", "*.po"))
+    (folder / BUNDLE_FOLDER).symlink_to(ROOT / BUNDLE_FOLDER)
     for name, before, after in NEXT:
         text = (folder / name).read_text()
         assert text.count(before) == 1, f"{name} has changed: mend this row"

@@ -5,7 +5,6 @@ file that shows it and the command that runs it again. `--keep` puts into `corpu
 """
 
 import argparse
-import os
 import re
 import subprocess
 import sys
@@ -17,6 +16,7 @@ from pathlib import Path
 from types import FrameType
 from typing import Final
 
+from tests.fuzz import older_python
 from tests.fuzz.seeds import file_name, seeds
 from tests.fuzz.targets import TARGETS, accepts
 
@@ -79,9 +79,10 @@ def main(words: Sequence[str] | None = None) -> int:
     out = (args.out or Path(tempfile.mkdtemp(prefix="hamkor-fuzz-"))).resolve()
     seconds = args.seconds or max(1, TOTAL_S * args.jobs // len(names) - START_S)
     print(f"{len(names)} targets, {seconds} s each, {args.jobs} at a time; finds and logs: {out}", flush=True)
-    with ThreadPoolExecutor(args.jobs) as pool:
+    with tempfile.TemporaryDirectory(prefix="hamkor-source-") as source, ThreadPoolExecutor(args.jobs) as pool:
+        older_python.copy_source(Path(source))
         results = []
-        for result in pool.map(lambda name: fuzz(name, seconds, out), names):
+        for result in pool.map(lambda name: fuzz(name, seconds, out, Path(source)), names):
             results.append(result)
             print(result, flush=True)
     if args.keep:
@@ -92,8 +93,8 @@ def main(words: Sequence[str] | None = None) -> int:
     return 1 if faults else 0
 
 
-def fuzz(name: str, seconds: int, out: Path) -> Result:
-    """Run one target for that long."""
+def fuzz(name: str, seconds: int, out: Path, source: Path) -> Result:
+    """Run one target for that long, from a copy of the source."""
     finds, failed = out / name, out / "failed"
     finds.mkdir(parents=True, exist_ok=True)
     failed.mkdir(exist_ok=True)
@@ -108,8 +109,8 @@ def fuzz(name: str, seconds: int, out: Path) -> Result:
         str(finds), str(CORPUS / name),
     ]  # fmt: skip
     result = Result(name, seconds)
-    command = [sys.executable, "-m", "tests.fuzz.child", name, *options]
-    environment = os.environ | {"TMPDIR": str(out)}
+    command = [older_python.PYTHON, "-m", "tests.fuzz.child", name, *options]
+    environment = older_python.make_environment(source) | {"TMPDIR": str(out)}
     with log.open("wb") as file, subprocess.Popen(command, stdout=file, stderr=file, env=environment) as process:
         while process.poll() is None:
             _sample(process.pid, result)

@@ -4,8 +4,10 @@ Each release is fetched once, into build/debian (or DEBIAN_ROOTS); what a machin
 """
 
 import os
+import shutil
 import signal
 import subprocess
+import sys
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -14,7 +16,14 @@ ROOT = Path(__file__).parents[2]
 DIST = Path(os.environ.get("DIST", ROOT / "dist"))  # seen at /pkg
 ROOTS = Path(os.environ.get("DEBIAN_ROOTS", ROOT / "build" / "debian"))
 HANGS_S = 900
-_ENVIRONMENT = ["env", "-i", "HOME=/root", "LANG=C.UTF-8", "PATH=/usr/sbin:/usr/bin", "DEBIAN_FRONTEND=noninteractive"]
+_ENVIRONMENT = [
+    "env",
+    "-i",
+    "HOME=/root",
+    "LANG=C.UTF-8",
+    "PATH=/usr/local/bin:/usr/sbin:/usr/bin",
+    "DEBIAN_FRONTEND=noninteractive",
+]
 _START = (  # in a mount namespace of its own, so that nothing stays mounted
     'mount -t overlay overlay -o "lowerdir=$0,upperdir=$1/upper,workdir=$1/work" "$1/root"; root=$1/root; shift;'
     'exec systemd-nspawn --quiet --directory="$root" --register=no --keep-unit --console=pipe "$@"'
@@ -35,6 +44,11 @@ def bootstrapped(release: str) -> Path:
         part = root.with_suffix(".part")
         wanted = "--include=systemd,systemd-sysv,dbus,python3,sudo"
         subprocess.run(["debootstrap", "--variant=minbase", wanted, release, part], check=True, capture_output=True)
+        # Debian has no Python 3.15, so the machine gets ours, as an admin would install one.
+        shutil.copytree(
+            sys.base_prefix, part / "opt/python", symlinks=True, ignore=shutil.ignore_patterns("site-packages")
+        )
+        (part / "usr/local/bin/python3.15").symlink_to("/opt/python/bin/python3.15")
         part.rename(root)
     return root
 

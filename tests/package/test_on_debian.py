@@ -291,10 +291,9 @@ def test_running_node_outlives_the_upgrade_from_debian_12_to_13(tmp_path_factory
         machine.power_off()
         machine.fetch("sed -i s/bookworm/trixie/ /etc/apt/sources.list; apt-get update; apt-get full-upgrade -y -d")
         machine.boot()
-        assert "python3.11" in machine.runs(f"readlink /proc/{machine.service('MainPID')}/exe")
         machine.runs("apt-get full-upgrade --yes --quiet --no-download -o Dpkg::Options::=--force-confold")
         machine.runs("apt-get autoremove --yes --quiet; grep ^13 /etc/debian_version")
-        assert "python3.13" in machine.runs(f"readlink /proc/{machine.service('MainPID')}/exe")
+        assert "python3.15" in machine.runs(f"readlink /proc/{machine.service('MainPID')}/exe")
         start_hq(machine)
         until(lambda: is_linked(machine), "the node is linked")
         assert logged_errors(machine) == []

@@ -44,7 +44,11 @@ def test_installed_package_has_every_file_but_tests_and_vectors(tmp_path: Path) 
     subprocess.run([*command, "--disable-pip-version-check"], cwd=source, check=True, capture_output=True)
     (wheel,) = tmp_path.glob(f"hamkor-{build_version()}-*.whl")
     with ZipFile(wheel) as archive:
-        held = {name for name in archive.namelist() if ".dist-info/" not in name}
+        held = {name for name in archive.namelist() if not name.startswith("hamkor-")}
+    bundled = {name for name in held if name.startswith("hamkor.libs/")}
+    assert {name.split("/")[1] for name in bundled} == {"libp2p", "libp2p-0.8.1.dist-info"}
+    assert "hamkor.libs/libp2p-0.8.1.dist-info/licenses/LICENSE-MIT" in bundled
+    held -= bundled
     kept = {str(path.relative_to(ROOT)) for name in folders for path in (ROOT / name).rglob("*") if path.is_file()}
     vectors = {str(path.relative_to(ROOT)) for path in ROOT.glob("protocol/vectors/*.json")}
     assert held == {name.removeprefix("node/library/") for name in kept - vectors if "__pycache__" not in name}

@@ -21,6 +21,7 @@ from node.api.errors import error_from_value
 from node.api.framing import framed, read_message
 from node.home import Home
 from node.home.layout import socket_address
+from node.package.bundle import BUNDLE_FOLDER
 from tests.support.paths import ROOT
 
 RELEASES = {
@@ -62,6 +63,8 @@ def released_program(folder: Path, commit: str = LAST_RELEASE) -> Path:
         pytest.skip(f"the history has no commit {commit}, the released program: {done.stderr.decode().strip()}")
     with zipfile.ZipFile(io.BytesIO(done.stdout)) as archive:
         archive.extractall(unpacked := program.with_suffix(f".{os.getpid()}"))
+    for part in (ROOT / BUNDLE_FOLDER).iterdir():  # 0.10.0 expects libp2p to be installed
+        (unpacked / part.name).symlink_to(part)
     with suppress(OSError):  # another worker was quicker
         unpacked.rename(program)
     return program

@@ -2,6 +2,9 @@
 
 import logging
 
+import node.transport.libp2p_patches.bundled  # noqa: F401
+
+# isort: split
 import libp2p
 
 from keys.errors import LocalError
@@ -14,8 +17,8 @@ def check_version(version: str = libp2p.__version__) -> None:
     """Raise LocalError unless libp2p is the release that these workarounds were written for."""
     if version != LIBP2P_VERSION:
         raise LocalError(
-            "libp2p {version} is installed, hamkor needs exactly {libp2p_version}: install it with `pip "
-            "install libp2p=={libp2p_version}`",
+            "libp2p {version} was loaded, but hamkor needs its own {libp2p_version}: install hamkor again, in an "
+            "environment of its own",
             version=version,
             libp2p_version=LIBP2P_VERSION,
         )

@@ -5,15 +5,20 @@ import re
 import subprocess
 import sys
 import tomllib
+from importlib.metadata import distributions
 from pathlib import Path
 from shutil import which
+from zipfile import ZipFile
 
 import pytest
+from packaging.requirements import Requirement
 
 from keys.errors import HomeError, KeyFileError, UsageError
 from node.package.archives import write_deb, write_tar
-from node.package.folder import PackageError, merge
+from node.package.bundle import BUNDLE_FOLDER, BUNDLE_LOCK, bundle_libp2p
+from node.package.folder import PYTHON
 from node.package.share import COMPLETIONS, NOTICES, write_share
+from node.transport.libp2p_patches import LIBP2P_VERSION
 from tests.support.paths import ROOT
 
 
@@ -35,14 +40,25 @@ def test_package_holds_every_dependency_in_the_version_that_is_tested() -> None:
     assert {re.split("[<>=!]", one)[0] for one in needed} <= {one.partition("==")[0] for one in shipped}
 
 
-def test_modules_of_two_pythons_lie_side_by_side_and_a_clash_is_refused(tmp_path: Path) -> None:
-    for python in ("311", "313"):
-        files = {"a/x.py": "same", f"a/x.cpython-{python}.so": python, "a/y.abi3.so": python, "a.dist-info/W": python}
-        merge(laid(tmp_path / python, files), tmp_path / "lib")
-    held = {path.name: path.read_text() for path in (tmp_path / "lib/a").iterdir()}
-    assert held == {"x.py": "same", "x.cpython-311.so": "311", "x.cpython-313.so": "313", "y.abi3.so": "311"}
-    with pytest.raises(PackageError, match=r"a/x\.py differs"):
-        merge(laid(tmp_path / "314", {"a/x.py": "other"}), tmp_path / "lib")
+def test_what_libp2p_imports_is_locked_within_its_own_bounds() -> None:
+    (libp2p,) = distributions(path=[str(ROOT / BUNDLE_FOLDER)])
+    assert {f"libp2p=={libp2p.version}"} == pins(BUNDLE_LOCK) == {f"libp2p=={LIBP2P_VERSION}"}
+    locked = dict(pin.split("==") for pin in pins("requirements-run.lock"))
+    shipped = [need for need in map(Requirement, libp2p.requires) if need.name in locked and need.marker is None]
+    assert len(shipped) > 15
+    assert [str(need) for need in shipped if locked[need.name] not in need.specifier] == []
+
+
+@pytest.mark.medium
+def test_another_wheel_than_the_locked_one_is_not_bundled(tmp_path: Path, monkeypatch, capfd) -> None:
+    with ZipFile(tmp_path / f"libp2p-{LIBP2P_VERSION}-py3-none-any.whl", "w") as wheel:
+        wheel.writestr("libp2p/__init__.py", "")
+    monkeypatch.setenv("PIP_NO_INDEX", "1")
+    monkeypatch.setenv("PIP_FIND_LINKS", str(tmp_path))
+    with pytest.raises(subprocess.CalledProcessError):
+        bundle_libp2p(ROOT, tmp_path)
+    assert "DO NOT MATCH THE HASHES" in capfd.readouterr().err
+    assert not (tmp_path / BUNDLE_FOLDER).exists()
 
 
 @pytest.mark.skipif(which("dpkg-deb") is None, reason="needs dpkg-deb")
@@ -56,8 +72,8 @@ def test_same_folder_gives_the_same_bytes(tmp_path: Path, monkeypatch: pytest.Mo
         files = [write(folder, folder.parent, "1.2.3", "x86_64") for write in (write_tar, write_deb)]
         built.append({file.name: file.read_bytes() for file in files})
     assert built[0] == built[1]
-    depends = subprocess.check_output(["dpkg-deb", "-f", tmp_path / "one/hamkor_1.2.3_amd64.deb", "Depends"], text=True)
-    assert "python3 (>= 3.11), python3 (<< 3.16)" in depends
+    script = subprocess.check_output(["dpkg-deb", "-I", tmp_path / "one/hamkor_1.2.3_amd64.deb", "preinst"], text=True)
+    assert f"python{PYTHON} " in script
 
 
 @pytest.mark.medium
@@ -66,7 +82,7 @@ def test_deb_has_the_docs_man_page_completion_and_licences_where_debian_looks(tm
     bundled = {
         "lib/a-1.dist-info/METADATA": "Name: a\nVersion: 1\nLicense-Expression: MIT\n",
         "lib/a-1.dist-info/licenses/vendor/terms.txt": "The terms of a.",
-        "lib/b-2.dist-info/METADATA": "Name: b\nVersion: 2\nLicense: BSD\n",
+        "lib/hamkor.libs/b-2.dist-info/METADATA": "Name: b\nVersion: 2\nLicense: BSD\n",
     }
     folder = laid(tmp_path / "hamkor", {"hamkor": "", "LICENSE": "The terms of hamkor.", **bundled})
     write_share(ROOT, folder / "share", Path(sys.executable).with_name("hamkor"), folder / "lib")
@@ -84,20 +100,14 @@ def test_deb_has_the_docs_man_page_completion_and_licences_where_debian_looks(tm
     assert (share / "zsh/vendor-completions/_hamkor").read_text().startswith("#compdef hamkor\n")
 
 
-def test_command_names_the_pythons_that_it_needs(tmp_path: Path) -> None:
-    command = laid(tmp_path, {"hamkor": (ROOT / "node/package/hamkor").read_text().replace("@PYTHONS@", "2.1 2.2")})
-    done = subprocess.run(
-        [sys.executable, command / "hamkor"], env={"PATH": str(tmp_path)}, capture_output=True, text=True, check=False
-    )
-    assert (done.returncode, done.stderr) == (3, "hamkor: needs Python 2.1 / 2.2\n")
+@pytest.mark.parametrize(("language", "words"), [("C", "needs Python"), ("ru_RU.UTF-8", "нужен Python")])
+def test_command_names_the_python_that_it_needs(tmp_path: Path, language: str, words: str) -> None:
+    environment = {"PATH": str(tmp_path), "LANG": language}
+    done = subprocess.run(["/bin/sh", ROOT / "node/package/hamkor"], env=environment, capture_output=True, check=False)
+    assert (done.returncode, done.stderr.decode().startswith(f"hamkor: {words} {PYTHON}, ")) == (3, True)
 
 
 def test_service_is_not_restarted_after_errors_that_need_a_person() -> None:
     codes = " ".join(str(error.exit_code) for error in (UsageError, KeyFileError, HomeError))
     codes += " 243"  # systemd's own status for a credential that it cannot decrypt
     assert f"\nRestartPreventExitStatus={codes}\n" in (ROOT / "node/package/debian/hamkor.service").read_text()
-
-
-def test_what_is_shipped_does_not_depend_on_the_python_that_builds_it() -> None:
-    """pip judges a marker by the Python that runs it, not by the one that it installs for."""
-    assert "python_full_version" not in (ROOT / "requirements-run.lock").read_text()

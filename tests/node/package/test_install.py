@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from node.package.folder import PYTHONS, PackageError
+from node.package.folder import PackageError
 from node.package.install import install, path_advice, uninstall
 from tests.support.paths import ROOT
 
@@ -28,13 +28,13 @@ def prefix(tmp_path: Path) -> Path:
 
 
 @pytest.mark.parametrize("goal", ["install", "demo"])
-@pytest.mark.parametrize("minor", [10, int(PYTHONS[-1].partition(".")[2]) + 1])
+@pytest.mark.parametrize("minor", [14, 16])
 def test_an_unsupported_python_is_named_before_anything_is_installed(tmp_path: Path, goal: str, minor: int) -> None:
     (tmp_path / "sitecustomize.py").write_text(f"import sys; sys.version_info = (3, {minor}, 0)")
     python = f"PYTHON=PYTHONPATH={tmp_path} {shlex.quote(sys.executable)} -B"
     command = ["make", "-s", goal, python, f"PREFIX={tmp_path}/prefix", f"VENV={tmp_path}/venv"]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
-    assert f"hamkor needs Python {PYTHONS[0]} to {PYTHONS[-1]}, not 3.{minor}; " in done.stderr
+    assert f"hamkor needs Python 3.15, not 3.{minor}; " in done.stderr
     assert (done.returncode, [path.name for path in tmp_path.iterdir()]) == (2, ["sitecustomize.py"])
 
 
@@ -45,7 +45,7 @@ def test_installer_needs_only_the_standard_library() -> None:
 def test_failed_upgrade_leaves_the_previous_installation(prefix: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     before = files_in(prefix)
     monkeypatch.setattr(sys, "executable", "/bin/false")
-    with pytest.raises(PackageError, match="python3-venv"):
+    with pytest.raises(PackageError, match="its module venv"):
         install(ROOT, prefix)
     assert files_in(prefix) == before
 

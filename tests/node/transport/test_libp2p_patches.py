@@ -96,7 +96,7 @@ async def tcp_pair() -> tuple[trio.SocketStream, trio.SocketStream]:
 
 def test_another_release_of_libp2p_is_refused() -> None:
     check_version("0.8.1")
-    with pytest.raises(LocalError, match=r"libp2p 0\.9\.0 is installed, hamkor needs exactly 0\.8\.1"):
+    with pytest.raises(LocalError, match=r"libp2p 0\.9\.0 was loaded, but hamkor needs its own 0\.8\.1"):
         check_version("0.9.0")
 
 
