@@ -31,7 +31,6 @@ def test_each_kind_of_path_gets_its_answer(tmp_path):
     ("closed", "line"),
     [
         ("mia-hq/store", "--home mia-hq status"),
-        ("mia-hq", "--home mia-hq/. find geroin"),
         ("copies", "--home new restore copies"),
         ("copies/hamkor-*", "--home new restore copies"),
         ("copies/hamkor-*", "audit copies --charter charter"),

@@ -236,6 +236,27 @@ def test_upgrade_stops_the_node_before_its_files_change_and_starts_it(machine: D
     assert "Denov" in machine.runs("hamkor find denov", "bek")
 
 
+@pytest.mark.parametrize(
+    "spoil",
+    [
+        "rm /usr/local/bin/python3.15",
+        "cp -a /opt/python /home/python; ln -sf /home/python/bin/python3.15 /usr/local/bin",  # hidden from the service
+    ],
+)
+def test_upgrade_without_a_python_for_the_service_is_refused_and_the_node_runs_on(machine: Debian, spoil: str) -> None:
+    # The installed hamkor keeps a Python, as 0.10.0 has Debian's.
+    machine.runs("cp /opt/hamkor/hamkor kept; sed -i '2i PATH=/opt/python/bin:$PATH' /opt/hamkor/hamkor")
+    machine.runs(spoil)
+    try:
+        assert "hamkor needs Python 3.15, and its service cannot run one" in machine.fails(INSTALL)
+        assert machine.service("ActiveState") == "active"
+        assert "Denov" in machine.runs("hamkor find denov", "bek")
+    finally:
+        machine.runs(
+            "cp kept /opt/hamkor/hamkor; ln -sf /opt/python/bin/python3.15 /usr/local/bin; rm -rf /home/python"
+        )
+
+
 def test_station_serves_a_device_from_an_account_of_the_group_and_outlives_an_upgrade(machine: Debian) -> None:
     unit = "hamkor-station@bek"
     machine.fails(f"systemctl start {unit}")  # it has no address yet
