@@ -24,7 +24,7 @@ from node.cli import main
 def run(line):
     '''Return the pages that a command prints; None if it fails, or if this version lacks it.'''
     words, (source, sink) = ["--home", "hq", *shlex.split(line), "--json"], os.pipe()
-    os.write(sink, b"secret\\n" * 2)
+    os.write(sink, b"a long secret\\n" * 2)
     os.close(sink)
     if "--key" in words:
         words += ["--passphrase-fd", str(source)]
@@ -43,7 +43,7 @@ ok("charter sign charter --key scc.key")
 ok("init --charter charter --name hq --agency scc --unit hq --no-passphrase")
 for name, unit in (("Tosheva", "hq"), ("Aliyev", "post"), ("Umarov", "hq")):
     source, sink = os.pipe()
-    os.write(sink, b"secret\\n" * 2)
+    os.write(sink, b"a long secret\\n" * 2)
     ok(f"officer new --name {name} --agency scc --unit {unit} --role coordinator -o {name}.key --kdf interactive"
        f" --passphrase-fd {source}")
 ok("certify hq/node.card Tosheva.card Aliyev.card Umarov.card --key scc.key")

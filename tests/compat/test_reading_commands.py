@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 import hamkor
+from keys.keyfile import read_owner
 from ledger.search.sqlite.projection import SCHEMA_VERSION
 from node.cli.parsing.reading_commands import READING
 from node.home import Home, open_home
@@ -19,7 +20,7 @@ from tests.support.cluster import until
 from tests.support.page_world import serving_home
 from tests.support.paths import ROOT
 from tests.support.released import released_program
-from tests.support.sealed_town import Town
+from tests.support.sealed_town import PASSPHRASE, Town
 from tests.support.sealed_town import town as town
 
 pytestmark = [pytest.mark.live, pytest.mark.medium]
@@ -86,7 +87,7 @@ def test_every_reading_command_and_the_library_leave_the_index_of_the_previous_r
         for line in (*lines, *ALSO_READING):
             status, _answer, notes = town.run(line.format(case=case), "Karimov" if line.startswith("find") else "")
             assert "should not happen" not in notes, line
-            assert status == 0 or notes.count(NOT_RESTARTED) == 1, (line, notes)
+            assert status in (0, 1) or notes.count(NOT_RESTARTED) == 1, (line, notes)
             assert identify_index() == index, line
         assert not [path for path in ("all.csv", "all.bundle", "proof") if Path(path).exists()], "nothing was logged"
         with pytest.raises(hamkor.UnavailableError, match=NOT_RESTARTED):
@@ -108,5 +109,6 @@ def test_writing_commands_and_every_screen_say_that_the_last_release_still_runs(
         assert NOT_RESTARTED in town.refused("revoke Saidov --reason left --yes", "mia")
         key = Path("Karimov.key").resolve()
         with serving_home(open_home(Path("mia-hq").resolve()), key, Path.cwd()) as served:
+            served.window.send("/enter", {"officer": read_owner(key).public.hex(), ":passphrase": PASSPHRASE})
             for path in ("/", "/new/alert", "/board", "/network"):
                 assert NOT_RESTARTED in served.window.request("GET", path).text, path

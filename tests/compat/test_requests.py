@@ -176,6 +176,6 @@ def test_lists_shared_records_and_targets_read_as_they_did(release: Path, homes:
 @pytest.mark.medium
 def test_usb_drive_and_example_programs_of_the_release_work(release: Path, homes: Path) -> None:
     type_commands(ROOT, homes, "--home imt-4 stick usb", "export ledger.bundle")
-    examples = re.findall(r"```python\n(.*?)```", (release / "docs/api.md").read_text(), re.DOTALL)
+    examples = re.findall(r"```python\n(.*?)```", (release / "README.md").read_text(), re.DOTALL)
     (totals,) = [example for example in examples if ".stats(" in example]  # `test_library.py` tries those that write
-    assert run_program(ROOT, homes, totals).startswith("2026-03 1 2000\n")
+    assert run_program(ROOT, homes, totals.replace("imt-1", "hq").replace("opium", "heroin")) == "UZ-SU 1 2000\n"

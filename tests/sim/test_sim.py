@@ -34,6 +34,7 @@ def run_command(seed: int, hash_seed: str) -> dict[str, object]:
 
 
 @pytest.mark.medium
+@pytest.mark.live
 def test_same_seed_gives_the_same_digest_in_any_process() -> None:
     first, second = run_command(5, "1"), run_command(5, "2")
     assert first["digest"] == second["digest"]

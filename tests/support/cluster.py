@@ -223,7 +223,7 @@ class Cluster:
 
     def write(self, node: Node, officer: SigningKey, bodies: Sequence[bytes]) -> dict[str, Value]:
         """An officer writes through a running node; returns the node's answer: what it says is durable."""
-        answer = request(node.home.socket_path, run_request(self._sign(node, officer, bodies)))
+        answer = node.ask(**run_request(self._sign(node, officer, bodies)))
         assert isinstance(answer, dict)
         return answer
 

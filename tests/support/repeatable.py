@@ -7,6 +7,7 @@ not the test, because its tests share fixtures.
 
 import os
 import re
+import subprocess
 import time
 from contextlib import contextmanager, nullcontext
 from itertools import count
@@ -39,13 +40,32 @@ def ticking_clock(start_ns):
         yield
 
 
+@contextmanager
+def _without_other_clocks(file_name):
+    """Fail if a command or a node is started. Its clock would part from the fixed one a little more each day."""
+
+    def refuse(*_arguments):
+        pytest.fail(f"{file_name} starts hamkor in another process, so it needs the mark `live`")
+
+    def start_process(process, *arguments, **options):
+        if re.search(r"node\.cli|sim\.exercise", str(arguments or options)):
+            refuse()
+        start_really(process, *arguments, **options)
+
+    start_really = subprocess.Popen.__init__
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(subprocess.Popen, "__init__", start_process)
+        patch.setattr("tests.support.forked.Forked.__init__", refuse)
+        yield
+
+
 @pytest.fixture(scope="module", autouse=True)
 def has_fixed_clock(request):
     with seeded_keys(request.node.nodeid):
         if re.search(r"mark\.(live|crash|browser)\b", request.path.read_text()):
             yield False
         else:
-            with ticking_clock(_START_NS):
+            with ticking_clock(_START_NS), _without_other_clocks(request.path.name):
                 yield True
 
 

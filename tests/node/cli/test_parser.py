@@ -252,6 +252,7 @@ def test_help_loads_nothing_heavy() -> None:
 
 
 @pytest.mark.medium
+@pytest.mark.live
 def test_find_loads_neither_the_ledger_nor_its_index() -> None:
     heavy = {
         "ledger.entries.ledger",
@@ -267,6 +268,7 @@ def test_find_loads_neither_the_ledger_nor_its_index() -> None:
 
 
 @pytest.mark.medium
+@pytest.mark.live
 def test_a_command_that_only_reads_does_not_load_libsodium() -> None:
     modules = ", ".join(f"node.cli.commands.{command}" for command in ("read.find", "read.show", "admin.status"))
     code = f"import sys, {modules}; print('nacl' in sys.modules)"
@@ -274,6 +276,7 @@ def test_a_command_that_only_reads_does_not_load_libsodium() -> None:
 
 
 @pytest.mark.medium
+@pytest.mark.live
 def test_help_costs_little_more_than_starting_python() -> None:
     def taken_s(*words: str) -> float:
         """Processor time, which other processes do not lengthen."""

@@ -8,6 +8,7 @@ from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
 from random import Random
+from string import ascii_letters
 from typing import Any
 
 import pytest
@@ -404,7 +405,7 @@ def test_full_store_refuses_writes_and_loses_nothing(founded: Shell, tmp_path: P
     home = own_copy(founded, tmp_path)
     shrink_store(home)
     big = tmp_path / "big.jsonl"
-    noise = (Random(n).randbytes(1100).hex() for n in range(900))  # the store compresses what it can
+    noise = ("".join(Random(n).choices(ascii_letters, k=2200)) for n in range(700))  # the store compresses what it can
     big.write_text("\n".join(json.dumps({"title": str(n), "narrative": text}) for n, text in enumerate(noise)))
     status, _, error = founded.here(
         "--home", home, "add", "case", "--file", big, "--key", tmp_path / "tosheva.key", secret=SECRET

@@ -115,9 +115,7 @@ async def test_misbehaving_peer_is_counted_named_and_dropped(three: Cluster, nam
     assert row["refused"].get(reason, 0) >= 1
     assert victim.status()["root"] == before
     three.write(honest, three.officers[1], [seizure(9)])
-    await trio.to_thread.run_sync(
-        until, lambda: victim.status()["root"] == honest.status()["root"], 20, "service goes on"
-    )
+    await trio.to_thread.run_sync(until, lambda: victim.status()["root"] == honest.status()["root"], "service goes on")
 
 
 @pytest.mark.medium
@@ -156,4 +154,4 @@ async def test_uncertified_key_is_refused_in_the_handshake_and_counted(three: Cl
         found = [row for row in rows if isinstance(row, dict) and row["key"] == stranger.key.public.hex()]
         return bool(found) and found[0]["addresses"] == ["127.0.0.1"]
 
-    await trio.to_thread.run_sync(until, counted, 10, "the stranger is named")
+    await trio.to_thread.run_sync(until, counted, "the stranger is named")

@@ -33,6 +33,7 @@ def test_sealed_records_are_merged_only_into_requests_that_exist() -> None:
 
 
 @pytest.mark.medium
+@pytest.mark.live
 def test_a_stopped_node_loads_only_the_request_classes_that_it_needs() -> None:
     program = (
         "import sys, node.client.offline, node.api.calls.search;"

@@ -73,6 +73,7 @@ def wait_for_sync(sites: Sites) -> None:
     assert '"address": "/ip4/203.0.113.1/' in sites.wait_for("hq/hamkor.log", '"peer_name": ')  # the router's
 
 
+@pytest.mark.live
 def test_node_behind_nat_joins_syncs_and_warns_of_its_own_address(sites: Sites) -> None:
     status, printed = set_up(sites, start_hq(sites))
     assert status == 0, printed
@@ -83,6 +84,7 @@ def test_node_behind_nat_joins_syncs_and_warns_of_its_own_address(sites: Sites) 
     assert "WARNING" not in sites.run("office", *HAMKOR, "--home=office", "invite", "--text")[1]  # it names hq too
 
 
+@pytest.mark.live
 def test_node_joins_and_syncs_through_an_http_proxy_and_says_when_that_fails(sites: Sites) -> None:
     start_proxies(sites)
     code = start_hq(sites)
@@ -106,6 +108,7 @@ def test_node_joins_and_syncs_through_an_http_proxy_and_says_when_that_fails(sit
     assert not status_of(sites, "office")["unwell"]
 
 
+@pytest.mark.live
 def test_two_agencies_found_a_network_through_a_socks_proxy(sites: Sites) -> None:
     start_proxies(sites)
     host = sites.start("hq", "code", *HAMKOR, *FOUND_HQ, "--count=2", "--yes", *ON_443, given=SECRET)

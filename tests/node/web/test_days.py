@@ -44,6 +44,7 @@ def seize(units: Units, day: str, item: str, *fields: str) -> str:
 
 
 @pytest.mark.medium
+@pytest.mark.live
 def test_alert_shows_on_what_is_linked_until_it_ends(units: Units, window: Window) -> None:
     units.write("karimov", "add", "person", "names=Saidov Rustam", "date_of_birth=1984", "vehicles=01B204CA")
     units.write("karimov", "add", "vehicle", "plate=75A128BB", "owner=Saidov Rustam")

@@ -88,6 +88,7 @@ def test_a_retracted_exhibit_stays_with_the_unit_that_awaits_or_holds_it(
 
 @pytest.mark.medium
 @pytest.mark.parametrize("readers", ["", "--to mia,scc --yes"])
+@pytest.mark.live
 def test_an_erased_exhibit_stays_without_its_text_with_those_who_hold_or_await_it(town: Town, readers: str) -> None:
     held, given = give_to_customs(town, "E-91", readers), give_to_customs(town, "E-92", readers, is_taken=False)
     own, team = (

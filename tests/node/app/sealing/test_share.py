@@ -15,6 +15,7 @@ __all__ = ["town"]
 
 
 @pytest.mark.medium
+@pytest.mark.live
 def test_who_is_told_reads_one_record_with_all_on_it_and_joins_in(town: Town) -> None:
     record, other = town.report("birinchi --to scc-hq", "Tosheva"), town.report("boshqa --to scc-hq", "Tosheva")
     Path("rasm.txt").write_text("surat")

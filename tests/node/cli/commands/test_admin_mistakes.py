@@ -130,6 +130,7 @@ def test_what_is_typed_while_a_passphrase_is_checked_is_neither_shown_nor_left_f
 
 
 @pytest.mark.medium
+@pytest.mark.live
 def test_audit_of_an_older_backup_says_what_to_run_and_still_fails(network: Network) -> None:
     network.text("--home", "scc", "copy", "old copy")
     network.write("tosheva", "add", "case", "title=Route")

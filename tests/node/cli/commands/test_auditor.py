@@ -180,6 +180,7 @@ def test_copy_without_its_order_of_arrival_still_has_every_record(ids):
 
 @pytest.mark.parametrize("is_deleted", [False, True])
 @pytest.mark.medium
+@pytest.mark.live
 def test_altered_entry_is_refused_and_a_missing_one_is_announced(ids, is_deleted):
     assert "incomplete" not in run("find Denov")[2]
     with closing(open_lmdb(Path("copy/store"))) as storage, storage.write() as txn:
@@ -249,6 +250,7 @@ def test_marked_records_need_a_purpose_which_is_logged_beside_the_cache(ids):
 
 
 @pytest.mark.medium
+@pytest.mark.live
 def test_digest_is_the_same_for_the_same_facts_at_any_time(ids, monkeypatch):
     reports = [audit(source) for source in ("copy", "ledger.bundle")]
     assert [(report["verdict"], report["index"]) for report in reports] == [("sound", "agrees"), ("sound", "none")]
@@ -260,6 +262,7 @@ def test_digest_is_the_same_for_the_same_facts_at_any_time(ids, monkeypatch):
 
 
 @pytest.mark.medium
+@pytest.mark.live
 def test_plain_audit_says_that_it_did_not_check_an_index(ids):
     before = content_of("copy")
     assert "not checked; to check it, add --answers" in run("audit copy --charter charter")[1]
@@ -269,6 +272,7 @@ def test_plain_audit_says_that_it_did_not_check_an_index(ids):
 
 
 @pytest.mark.medium
+@pytest.mark.live
 def test_each_record_that_differs_is_named(ids):
     edit_index("UPDATE items SET mass_g = 1", f"UPDATE docs SET marked_ms = 0 WHERE record = x'{ids.vehicle}'")
     report = audit()
@@ -293,12 +297,14 @@ def test_each_record_that_differs_is_named(ids):
         "CREATE TRIGGER hide AFTER INSERT ON consulted BEGIN DELETE FROM consulted; END",
     ],
 )
+@pytest.mark.live
 def test_edited_index_is_reported(ids, sql):
     edit_index(sql)
     assert {fault["kind"] for fault in audit()["faults"]} == {"answers"}
 
 
 @pytest.mark.medium
+@pytest.mark.live
 def test_cursor_that_was_set_back_changes_no_answer_and_hides_no_edit(ids):
     edit_index("UPDATE state SET value = 1 WHERE name = 'cursor'")
     assert audit()["index"] == "agrees"  # catching up skips what is indexed already

@@ -128,6 +128,7 @@ def test_further_rows_of_a_list_are_counted_and_other_alerts_are_listed():
 
 
 @pytest.mark.medium
+@pytest.mark.live
 def test_a_running_node_compares_many_values_with_its_list():
     with hamkor.testing.network("mia", "scc") as net:
         client, table = net.client("mia"), net.folder / "cars.csv"
