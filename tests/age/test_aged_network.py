@@ -64,7 +64,7 @@ def check_newcomer_gets_the_records(folder):
             until(lambda: PLATE in town.run("wanted", at=setup.at)[1], "the newcomer has the alert", poll_s=0.5)
 
 
-@pytest.mark.medium
+@pytest.mark.slow
 @pytest.mark.live
 def test_commands_and_screens_end_as_on_a_young_network(tmp_path):
     young = list_endings(tmp_path / "young", make_town(tmp_path / "young", is_aged=False), 0)

@@ -212,12 +212,11 @@ CHECKS: dict[str, Callable[[Case, Path], None]] = {
     "visit": check_visit, "words": check_words,
 }  # fmt: skip
 CASES = [
-    pytest.param(case, id=case["name"], marks=[pytest.mark.slow] if case.get("slow") else [])
+    pytest.param(case, id=case["name"], marks=pytest.mark.slow if case.get("slow") else pytest.mark.medium)
     for case in (*VECTORS["valid"], *VECTORS["refused"])
 ]
 
 
-@pytest.mark.medium
 @pytest.mark.parametrize("case", CASES)
 def test_what_happens_at_a_bound(case: Case, tmp_path: Path) -> None:
     CHECKS[case["is"]](case, tmp_path)

@@ -18,7 +18,7 @@ def test_every_output_is_compared() -> None:
 
 
 @pytest.mark.history
-@pytest.mark.medium
+@pytest.mark.slow
 @pytest.mark.live
 def test_outputs_follow_a_few_histories() -> None:
     play(0, steps=7)

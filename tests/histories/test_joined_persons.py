@@ -81,7 +81,7 @@ class PersonHistory:
 
 @pytest.mark.slow
 @pytest.mark.history
-@pytest.mark.parametrize("seed", [pytest.param(1, marks=pytest.mark.medium), *range(2, 7)])
+@pytest.mark.parametrize("seed", range(1, 7))
 def test_joined_persons_keep_the_laws(seed, tmp_path):
     with chdir(tmp_path):
         history = PersonHistory(seed)

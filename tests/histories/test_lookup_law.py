@@ -208,7 +208,7 @@ def folder(original_town, tmp_path):
 
 
 @pytest.mark.usefixtures("folder")
-@pytest.mark.parametrize("seed", [pytest.param(1, marks=pytest.mark.medium), *range(2, 9)])
+@pytest.mark.parametrize("seed", range(1, 9))
 def test_all_front_ends_give_the_same_records(seed):
     history, led_count = LookupHistory(seed), 0
     history.play(12)

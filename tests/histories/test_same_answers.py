@@ -63,7 +63,7 @@ def list_differences(screens, whole):
 
 @pytest.mark.slow
 @pytest.mark.history
-@pytest.mark.parametrize("seed", [pytest.param(1, marks=pytest.mark.medium), *range(2, 9)])
+@pytest.mark.parametrize("seed", range(1, 9))
 def test_totals_and_checks_do_not_depend_on_limits_order_or_index(seed, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     draw = random.Random(seed)

@@ -258,7 +258,7 @@ def test_every_format_is_read() -> None:
 @pytest.mark.slow
 @pytest.mark.history
 @pytest.mark.live
-@pytest.mark.parametrize("seed", [pytest.param(1, marks=pytest.mark.medium), *range(2, 9)])
+@pytest.mark.parametrize("seed", range(1, 9))
 def test_every_output_adds_up_to_the_statistics_or_says_why_not(seed, tmp_path):
     """With an even seed, the node runs while it is read."""
     is_running = seed % 2 == 0

@@ -54,7 +54,7 @@ def play(town: Town, protection: str, seed: int) -> tuple[dict[str, str], list[t
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [pytest.param(1, marks=pytest.mark.medium), 2, 4, 5])
+@pytest.mark.parametrize("seed", [1, 2, 4, 5])
 def test_statements_are_the_same_whatever_their_protection_their_node_and_later_events(town: Town, seed: int) -> None:
     played = [play(town, protection, seed) for protection in PROTECTIONS]
     expected = played[0][1]

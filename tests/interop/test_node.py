@@ -131,6 +131,7 @@ def put(runs: Iterable[Run], forks: Iterable[Fork], network: bytes) -> bytes:
 # -- vectors ------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_vectors_are_read_and_refused_as_they_say() -> None:
     folder = make_vectors.FOLDER
     command = ["node", str(PROGRAM), "--vectors", str(folder), "--slow"]

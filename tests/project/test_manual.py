@@ -108,7 +108,7 @@ def demo_account(folders: pytest.TempPathFactory) -> Iterator[Path]:
 
 
 @pytest.mark.live
-@pytest.mark.medium
+@pytest.mark.slow
 def test_setup_script_makes_a_network_and_signs_nothing_when_repeated(tmp_path_factory: pytest.TempPathFactory) -> None:
     folder = tmp_path_factory.mktemp("setup")
     (script,) = re.findall(r"^```sh\n(.*?)^```", (ROOT / "docs/setup-files.md").read_text(), re.DOTALL | re.MULTILINE)

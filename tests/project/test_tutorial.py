@@ -19,7 +19,7 @@ from tests.support.doc_examples import (
 )
 from tests.support.paths import ROOT
 
-pytestmark = [pytest.mark.live, pytest.mark.medium]
+pytestmark = [pytest.mark.live, pytest.mark.slow]
 
 # A person is slow enough for the nodes to sync. The test instead repeats these commands, which change no record.
 READING_COMMAND = re.compile(r"hamkor (status|find|show|audit)\b")

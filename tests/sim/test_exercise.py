@@ -118,7 +118,7 @@ def test_demonstration_is_told_as_an_exercise_and_fits_no_real_ledger(
 
 
 @pytest.mark.live
-@pytest.mark.medium
+@pytest.mark.slow
 def test_instructor_leads_leaves_and_goes_on(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:

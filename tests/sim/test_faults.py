@@ -48,7 +48,7 @@ from sim.machines.stage import MINUTE, Weather
 from sim.scenario import play
 from sim.world import World
 
-pytestmark = [pytest.mark.sim, pytest.mark.medium]
+pytestmark = [pytest.mark.sim, pytest.mark.slow]
 
 ROUGH: Final = Weather(
     jitter_ms=50, loss_percent=2, repeat_percent=5, crash_every_s=120, cut_every_s=120, cut_for_s=60, full_every_s=200,

@@ -113,7 +113,7 @@ def test_unit_that_is_open_to_other_agencies_is_found(monkeypatch: pytest.Monkey
     assert "other readers of compartment" in violations(SEEDS)
 
 
-@pytest.mark.medium
+@pytest.mark.slow
 def test_void_removals_that_count_are_found(monkeypatch: pytest.MonkeyPatch) -> None:
     honest = Catalogue.with_rows
 

@@ -169,7 +169,7 @@ def test_forked_void_repeated_and_sealed_logs_are_read_once():
     assert stream.bytes_read == len(raw)
 
 
-@pytest.mark.medium
+@pytest.mark.slow
 @pytest.mark.usefixtures("small_memory")
 @pytest.mark.parametrize("is_since", [False, True])
 def test_memory_does_not_grow_with_checkpoints_or_erasures(monkeypatch, is_since):

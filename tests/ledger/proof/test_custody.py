@@ -164,7 +164,7 @@ def test_proof_has_the_flags_of_the_list_or_cannot_tell(tmp_path):
     assert seen["same"] > 2 * seen["cannot tell"]
 
 
-@pytest.mark.medium
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(1, 7))
 def test_proof_has_the_flags_of_the_list_in_many_histories(seed, tmp_path):
     seen = play(seed, 50, tmp_path)

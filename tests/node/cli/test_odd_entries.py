@@ -82,7 +82,7 @@ def units(tmp_path, monkeypatch):
     return made
 
 
-@pytest.mark.medium
+@pytest.mark.slow
 def test_no_screen_stops_at_an_odd_entry(units):
     records = fill(units, SHAPES)
     screens = (("en", io.StringIO), ("ru", Terminal))

@@ -77,7 +77,7 @@ def test_without_room_for_a_scratch_index_the_command_says_to_restart(home):
 
 
 @pytest.mark.live
-@pytest.mark.medium
+@pytest.mark.slow
 def test_export_is_complete_although_the_indexer_has_stalled(tmp_path, monkeypatch):
     monkeypatch.setattr(local_index, "_STALLED_NS", 0)
     office = Office(tmp_path)

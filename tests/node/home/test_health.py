@@ -117,7 +117,7 @@ def test_check_of_a_stopped_node_builds_no_index(three: Cluster, typed: Typed, m
     assert json.loads(typed(node, "status", "--json")[1])["records"] == 20
 
 
-@pytest.mark.medium
+@pytest.mark.slow
 def test_peers_shows_what_each_node_lacks_and_what_is_wrong_with_it(three: Cluster, typed: Typed) -> None:
     node, ahead, away = three.nodes
     ahead.before = three_hours_ahead
@@ -151,7 +151,7 @@ def test_peers_shows_what_each_node_lacks_and_what_is_wrong_with_it(three: Clust
     assert not seen(node, away)["refused"]
 
 
-@pytest.mark.medium
+@pytest.mark.slow
 def test_full_disk_is_told_until_there_is_room_though_nobody_writes(three: Cluster, small: Path) -> None:  # noqa: F811
     node, full, _ = three.nodes
     full.home = Home(shutil.copytree(full.home.path, small / "home", ignore=lambda *_: ["store"]), full.home.settings)

@@ -91,7 +91,7 @@ def test_watch_says_that_entries_are_held_back(tmp_path: Path) -> None:
             cluster.stop()
 
 
-@pytest.mark.medium
+@pytest.mark.slow
 def test_the_index_stops_at_the_limit_and_goes_on_when_it_is_raised(cluster: Cluster) -> None:
     home = cluster.nodes[0].home
     with closing(open_direct(home)) as node:

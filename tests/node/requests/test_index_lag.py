@@ -33,7 +33,7 @@ def cluster(tmp_path: Path) -> Iterator[Cluster]:
     made.stop()
 
 
-@pytest.mark.medium
+@pytest.mark.slow
 def test_index_that_cannot_follow_is_told_of_until_it_has(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> None:
     node = cluster.nodes[0]
     home = ["--home", str(node.home.path)]

@@ -84,7 +84,7 @@ def fill_in(type_name: str, screen: str, turn: int, seizures: list[str]) -> dict
     return form
 
 
-@pytest.mark.medium
+@pytest.mark.slow
 @pytest.mark.parametrize("type_name", type_names())
 def test_every_part_of_every_field_is_set_and_corrected(
     units: Units, window: Window, seizures: list[str], type_name: str

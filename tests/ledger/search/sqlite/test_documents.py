@@ -186,7 +186,7 @@ def test_any_order_of_arrival_gives_what_folding_gives(tmp_path: Path, group: in
             assert again.find(query, 100, now_ms=NOW_MS) == projection.find(query, 100, now_ms=NOW_MS)
 
 
-@pytest.mark.medium
+@pytest.mark.slow
 def test_node_that_held_void_steps_shows_what_one_that_never_did_shows(tmp_path: Path) -> None:
     named = 0  # counting steps that name a void one, in all seeds together
     for seed in range(60):

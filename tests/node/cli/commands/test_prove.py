@@ -139,7 +139,7 @@ def test_proving_needs_no_stop_of_the_node(network: Network, record: str) -> Non
 
 
 @pytest.mark.parametrize("called", [False, True])
-@pytest.mark.medium
+@pytest.mark.slow
 def test_nodes_that_run_attest_a_record_until_it_is_proven(network: Network, called: bool) -> None:  # noqa: F811
     """called: their next checkpoints are an hour away, and `prove` asks for them."""
     daemons = []

@@ -150,7 +150,7 @@ def linked(folder: Path, count: int) -> bool:
     return status["peers"] == count
 
 
-@pytest.mark.medium
+@pytest.mark.slow
 def test_three_agencies_and_four_nodes_are_set_up_over_a_call(tmp_path: Path) -> None:
     ports = free_ports(4)
     first = founder(tmp_path / "mia", "hamkor found", "mia", ports[0], ("Uzbekistan", "3"))
