@@ -2,6 +2,7 @@
 
 import sys
 from pathlib import Path
+from subprocess import CalledProcessError
 from tempfile import TemporaryDirectory
 
 from setuptools import setup
@@ -20,7 +21,10 @@ from node.package.version import build_version  # noqa: E402
 class BuildWithLibp2p(build_py):
     def run(self) -> None:
         super().run()
-        bundle_libp2p(SOURCE, SOURCE if self.editable_mode else Path(self.build_lib))
+        try:
+            bundle_libp2p(SOURCE, SOURCE if self.editable_mode else Path(self.build_lib))
+        except CalledProcessError:  # an editable build would only warn of an ordinary error, and go on
+            sys.exit("pip could not fetch libp2p, and says why above")
 
 
 # With its usual folder `build`, setuptools would put files into the wheel that were deleted since the last build.
