@@ -214,6 +214,7 @@ def test_system_that_swaps_is_told(monkeypatch: pytest.MonkeyPatch) -> None:
     assert [text for _label, text in opened_rows(opened_view(held))][1:] == [why]  # type: ignore[arg-type]
 
 
+@pytest.mark.live
 def test_key_closes_with_the_terminal_at_which_it_was_opened(account: Path) -> None:
     path, _key = key_file(account, "tosheva")
     (account / "words").write_bytes(WORDS)

@@ -20,6 +20,7 @@ def test_daily_commands_load_few_modules_and_compile_few_patterns():
         assert 0 < figures["patterns"] <= patterns_max, command
 
 
+@pytest.mark.live
 def test_every_lazy_pattern_compiles():
     files = [file for folder in ("keys", "protocol", "ledger", "node") for file in (ROOT / folder).rglob("*.py")]
     users = [

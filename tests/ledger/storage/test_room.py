@@ -53,7 +53,7 @@ def test_commit_and_wipe_on_a_full_disk_say_that_it_is_full(small, storage, free
         storage.scrub()
     with pytest.raises(DiskFullError) as refusal:
         put_values(storage, 20)
-    assert error_value(refusal.value)["kind"] == "StorageError"  # a released command knows no other
+    assert error_value(refusal.value)["kind"] == "DiskFullError"
 
 
 def test_commit_beyond_the_largest_allowed_file_is_no_fault_of_the_disk(tmp_path):

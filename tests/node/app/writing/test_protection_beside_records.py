@@ -224,6 +224,7 @@ def test_alert_that_is_begun_on_another_agencys_h2_record_warns_before_it_goes_f
     )
 
 
+@pytest.mark.live
 def test_closed_terminal_saves_the_editors_text_and_removes_its_open_copy(tmp_path):
     editor = """sh -c 'echo Burgut >"$0"; echo "$0" >where; kill -HUP $PPID; exec sleep 60'"""
     program = "import pathlib, node.cli.terminal.editor as editor; editor.Typed(pathlib.Path('draft')).edit('')"
