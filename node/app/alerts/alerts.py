@@ -190,7 +190,7 @@ def _show_targets(session: Session, kept_targets: Sequence[str], targets: Sequen
     """Show how the new targets are understood, before the person is asked whether to send the alert."""
     tell_findings(session, [*explain_targets(kept_targets, targets)])
     kept_notices = [finding.notice for finding in explain_targets((), kept_targets)]
-    session.memory.shown.update(notice.text for notice in kept_notices)
+    session.writing.shown.update(notice.text for notice in kept_notices)
     session.accepted_warnings.update(kept_notices)
 
 

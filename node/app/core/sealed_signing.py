@@ -28,7 +28,7 @@ def help_newcomers(session: Session, node: Node, mine: DecryptedView | None) -> 
 def share_keys(session: Session, node: Node, draft: Callable[[], Sequence[SpacedDraft]]) -> None:
     """Sign the entries that give other readers their keys. If that fails, only say so."""
     try:
-        with session.memory.signed.leaving_out():
+        with session.writing.signed.leaving_out():
             sign_drafts(session, node, draft())
     except HamkorError as error:
         reason = notice_of(error)

@@ -100,6 +100,6 @@ def _write_sealed_reply(session: Session, target: Target, fields: Mapping[str, V
     readers = [*target.to] if is_from_own_unit(session, target) else [asker]
     sealed = write_changes(session, [replace(read_step(session, target, "reply", fields), readers=readers)])
     pointer = _("The answer is sealed: hamkor show {id}").format(id=sealed.ids[0].hex()[:10])
-    session.memory.readers_shown = pointer  # "Every agency will read it" would seem to be about the answer
+    session.writing.readers_shown = pointer  # "Every agency will read it" would seem to be about the answer
     plain = write_step(session, replace(target, named=target.record.hex(), step=None), "reply", {"answer": pointer})
     return replace(sealed + plain, ids=plain.ids)

@@ -76,12 +76,12 @@ def warn_of_readers(session: Session, units: Sequence[str], command: str, *, wil
         return
     if units:
         notify(Notice(_("To {units}.").format(units=", ".join(units)), is_detail=True))
-    session.memory.readers_shown = _("Every agency will read it.")
+    session.writing.readers_shown = _("Every agency will read it.")
     if will_ask:
         advice = _("To seal it for these units only, answer no.")
     else:
         advice = _("For these units only: {command}").format(command=f"\n  hamkor {command} --sealed")
-    notify(Notice(session.memory.readers_shown, advice.replace(" \n", "\n"), is_detail=True))
+    notify(Notice(session.writing.readers_shown, advice.replace(" \n", "\n"), is_detail=True))
 
 
 def settle_audience(

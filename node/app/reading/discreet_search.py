@@ -112,5 +112,5 @@ def open_search_for_writing(session: Session, *, is_secret: bool) -> Iterator[Di
         search = DiscreetSearch(session, reading_node, at_end, is_all_secret=is_secret)
         if is_locked and ((is_secret and node.running) or fetch_officer_sealed_facts(session, node)["arrivals"]):
             search.add_gap(_("your sealed records were NOT searched, because your key is locked"))
-            session.memory.has_compared_while_locked = True
+            session.writing.has_compared_while_locked = True
         yield search

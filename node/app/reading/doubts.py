@@ -26,7 +26,7 @@ def must_be_repeated(session: "Session") -> bool:
 
 
 def has_written(session: "Session") -> bool:
-    return session.memory.has_signed and not session.only_reads
+    return session.writing.has_signed and not session.only_reads
 
 
 def claim_all_records(session: "Session", marked_left_out: int) -> None:

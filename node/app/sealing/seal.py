@@ -194,7 +194,7 @@ def _confirm_audience(
     space = audiences[0].space(sealed.held.network_id)
     is_familiar = readers and sealed.has_written(key, space)
     sentence = describe_audiences(sealed, audiences)
-    is_shown = sentence == session.memory.readers_shown
+    is_shown = sentence == session.writing.readers_shown
     if not is_shown and (can_ask() or not is_familiar or len(audiences) > 1):
         notify(Notice(sentence, is_detail=True))
     are_new = isinstance(readers, list) and readers and not is_familiar and not is_shown

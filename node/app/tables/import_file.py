@@ -329,8 +329,8 @@ def _confirm(session: Session, preview: ImportPreview, options: ImportOptions) -
     if not can_ask():
         hint = translatable("add --yes, or give your own column map with --map")
         raise UsageError("cannot ask for confirmation without a terminal", hint=hint)
-    session.memory.readers_shown = _describe_readers(session, preview.type, options)
-    notify(Notice(session.memory.readers_shown))
+    session.writing.readers_shown = _describe_readers(session, preview.type, options)
+    notify(Notice(session.writing.readers_shown))
     return agreed(_("Is this right?"))
 
 

@@ -50,11 +50,11 @@ def write_once(
                 )
             confirmed = _confirm(session, EntryId(earlier.entry_id))
             return confirmed.with_notices(*_compare_again(compare)) if compare else confirmed
-        session.memory.signed.before_first = partial(notes.add, raw_name, raw_request)
+        session.writing.signed.before_first = partial(notes.add, raw_name, raw_request)
         try:
             return write()
         finally:
-            session.memory.signed.before_first = None
+            session.writing.signed.before_first = None
 
 
 def _is_signed(session: Session, entry_id: EntryId) -> bool:
@@ -67,7 +67,7 @@ def _is_signed(session: Session, entry_id: EntryId) -> bool:
 
 def _confirm(session: Session, entry_id: EntryId) -> WriteResult:
     """Return an entry that was signed earlier, once the node has it. If that fails, it still counts as signed."""
-    session.memory.signed.add_earlier(entry_id)
+    session.writing.signed.add_earlier(entry_id)
     with session.node() as node:
         is_stored = send(node, StoredRequest(id=entry_id))
     if not is_stored:

@@ -197,12 +197,12 @@ class Protector:
 
         Every form says by itself that a plain record is for all. Raises UsageError if the officer declines.
         """
-        memory, sentence = self._session.memory, self.describe_readers(type_name, protection)
-        if protection.is_sealed and sentence != memory.readers_shown:
+        state, sentence = self._session.writing, self.describe_readers(type_name, protection)
+        if protection.is_sealed and sentence != state.readers_shown:
             notify(Notice(sentence, is_detail=True))
             if not confirmed(yes=self._session.yes):
                 raise UsageError("nothing was signed")
-        memory.readers_shown = sentence
+        state.readers_shown = sentence
 
     def _refuse_sealed_ids(self, change: RecordChange) -> None:
         """Raise UsageError if a plain change brings in the id of a sealed record, which would show everybody a tie."""

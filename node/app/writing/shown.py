@@ -9,7 +9,7 @@ from node.text.notices import Notice
 
 def notify_once(session: Session, notices: Iterable[Notice]) -> None:
     """Show what has not been shown yet of the next write. An action can so give a rule's warning before it asks."""
-    new_notices = [notice for notice in notices if notice.text not in session.memory.shown]
+    new_notices = [notice for notice in notices if notice.text not in session.writing.shown]
     for notice in new_notices:
         notify(notice)
-        session.memory.shown.add(notice.text)
+        session.writing.shown.add(notice.text)

@@ -45,14 +45,14 @@ def sign_changes(
     for index, change in enumerate(changes):
         groups.setdefault(_group_of(change), []).append(index)
     written, ids = WriteResult(), dict[int, EntryId]()
-    session.memory.before_submit = before_submit
+    session.writing.before_submit = before_submit
     try:
         for indexes in sorted(groups.values(), key=lambda indexes: not changes[indexes[0]].is_sealed):
             result = _sign_group(session, [changes[index] for index in indexes])
             ids.update(zip(indexes, result.ids, strict=True))
             written += result
     finally:
-        session.memory.before_submit = None
+        session.writing.before_submit = None
     for index, change in enumerate(changes):
         written = written.with_notices(*_sign_what_follows(session, change, ids[index]))
     records = {change.target.record if change.target else None for change in changes}
@@ -63,7 +63,7 @@ def sign_changes(
 def _sign_what_follows(session: Session, change: RecordChange, entry_id: EntryId) -> list[Notice]:
     """Sign a change's ties and share what was agreed to. As in `_share`, a failure is only a notice."""
     notices: list[Notice] = []
-    with session.memory.signed.leaving_out():
+    with session.writing.signed.leaving_out():
         if change.ties:
             try:
                 sign_changes(session, [*read_pending_ties(session, entry_id.hex(), change.ties)])
@@ -108,14 +108,14 @@ def _share(session: Session, records: Sequence[EntryId], audiences: "Sequence[De
 
     A failure is only a notice, because whoever tried the whole command again would sign it twice.
     """
-    before_submit, session.memory.before_submit = session.memory.before_submit, None  # it expects only the changes
+    before_submit, session.writing.before_submit = session.writing.before_submit, None  # it expects only the changes
     try:
         return share_as_agreed(session, records, audiences).notices
     except HamkorError as error:
         text = _("It is written, but not shared with all of its readers yet: {why}").format(why=notice_of(error).text)
         return [Notice(text, command=f"hamkor tell {records[0].hex()[:7]}", is_alarm=True)]
     finally:
-        session.memory.before_submit = before_submit
+        session.writing.before_submit = before_submit
 
 
 def _sign_plain(session: Session, changes: Sequence[RecordChange]) -> WriteResult:

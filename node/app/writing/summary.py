@@ -54,7 +54,7 @@ def confirm_summary(
     They are asked only if a value was read from words, or `is_forced`.
     """
     typed_changes = [change for change in changes if not (change.is_imported or change.position)]
-    rows = [*dict.fromkeys(row for change in typed_changes for row in summarize(change, session.memory.typed_words))]
+    rows = [*dict.fromkeys(row for change in typed_changes for row in summarize(change, session.writing.typed_words))]
     if not (is_forced or any(row.words for row in rows)):
         return [*changes]
     for row in rows:

@@ -18,6 +18,7 @@ from node.app.core.results import WriteResult
 from node.cli.parsing.reading_commands import only_reads
 lazy from node.app.core.interaction import parse_risks
 lazy from node.app.core.session import SessionMemory
+lazy from node.app.core.write_state import WriteState
 lazy from node.cli.terminal.session import TerminalSession
 lazy from node.cli.views.written import print_written
 
@@ -80,4 +81,5 @@ def session_of(args: Namespace) -> "TerminalSession":
         charter_option=options.get("source_charter"),
         coverage=options.setdefault("coverage", Coverage()),
         memory=options.setdefault("memory", SessionMemory(unlocked=options.setdefault("unlocked", {}))),
+        writing=options.setdefault("writing", WriteState()),
     )

@@ -402,7 +402,7 @@ def _print_understood(
     text = shorten_ids(question.describe(value))
     if question.about and is_new:  # else a record that is corrected would find itself
         note("    " + describe_prior_records(session, question.about, text))
-        session.memory.shown.update(name for _about, name in named_in({question.name: value}))
+        session.writing.shown.update(name for _about, name in named_in({question.name: value}))
     elif (answers.type, question.name) == ("alert", "targets"):
         note("    = " + ". ".join(filter(None, describe_target(text))))
     elif question.name == "record" and (seizure := dict(picks).get(str(value))):

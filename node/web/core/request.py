@@ -353,7 +353,7 @@ class PageCall:
                 self.shift.announce([(_("This form was signed already, so nothing was signed again."), False)])
             return self.go(earlier)
         self.session.is_writing, outcome, written = True, list[Notice](), WriteResult()
-        self.session.memory.typed_words = self._list_typed_words()
+        self.session.writing.typed_words = self._list_typed_words()
         try:
             if any(map(sent.get, tokens)):
                 question = _("You have signed this form already, and have changed it since. Sign it a second time?")
@@ -387,7 +387,7 @@ class PageCall:
 
     def _begin_with_deed(self, written: WriteResult, notices: list[Notice]) -> list[Notice]:
         """Say what was done, then who has received it, and then the rest."""
-        name = next(filter(None, map(self.session.memory.signed_names.get, written.ids)), "")
+        name = next(filter(None, map(self.session.writing.signed_names.get, written.ids)), "")
         if name in ("", step_label("link")) and notices:  # "… is now in the case" says it better
             deed, *rest = notices
         else:

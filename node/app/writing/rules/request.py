@@ -47,7 +47,7 @@ class RequestRules(AddressedRules):
     def _check_reply(self, reply: RecordChange, request: Target) -> Iterator[RuleFinding]:
         """Every node takes any reply to a task for "done", whatever its words are."""
         answer, unit = str(reply.fields["answer"]), self.session.officer.unit
-        is_pointer = answer == self.session.memory.readers_shown  # to a sealed reply, which was checked
+        is_pointer = answer == self.session.writing.readers_shown  # to a sealed reply, which was checked
         if says_done(answer) or is_pointer or (unit and unit not in request.to):
             return
         advice = _(

@@ -148,7 +148,7 @@ def ask_condition(
 
 def read_grams(session: TerminalSession, field: str, text: str) -> str:
     """Return a typed mass in grams, and keep its words for the summary. A script's mass is read later."""
-    session.memory.typed_words[field] = text
+    session.writing.typed_words[field] = text
     return parse_grams(text) if can_ask() else settle_amount(session, "mass_g", text)
 
 

@@ -78,7 +78,7 @@ def fix(
 def _fix_by_questions(session: TerminalSession, target: Target) -> WriteResult:
     """Ask for the changes, or offer those that were not signed the last time, and sign them."""
     record_id = target.record.hex()
-    session.memory.has_secret_names = Protector(session).is_hidden_record(target)
+    session.writing.has_secret_names = Protector(session).is_hidden_record(target)
     changed, earlier_target = _load_unsent(session, target)
     if changed and _confirm_unsent(session, earlier_target, changed):
         target = earlier_target

@@ -137,7 +137,7 @@ def write_form(session: TerminalSession, answers: Answers, *, readers: Readers =
     who_reads = protector.describe_readers(type_, protection)  # a wrong name shows before anything is typed
     is_secret = protection.is_sealed
     is_saved = may_be_saved(answers, readers) and not follows_protected_record(session, answers)
-    session.memory.has_secret_names = protector.is_secret_from_node(type_, protection)
+    session.writing.has_secret_names = protector.is_secret_from_node(type_, protection)
     hint = _("To limit who can read it: Ctrl-C, then hamkor {command} --to WHO").format(
         command=_resume_command(session, answers)
     )
@@ -150,7 +150,7 @@ def write_form(session: TerminalSession, answers: Answers, *, readers: Readers =
     )
     try:
         fill_in(session, questions, answers, readers=readers)
-        session.memory.readers_shown = who_reads
+        session.writing.readers_shown = who_reads
         if session.yes:
             show_summary(questions, answers, with_given=True)
         else:
@@ -170,11 +170,11 @@ def _review_until_valid(
 
     def show_readers() -> None:
         try:
-            session.memory.readers_shown = describe_readers(session, answers.type, answers.fields(questions), readers)
+            session.writing.readers_shown = describe_readers(session, answers.type, answers.fields(questions), readers)
         except HamkorError as error:  # the officer can still change the answer that causes it
             alarm(translate(error.told))
             return
-        _print_wrapped(session.memory.readers_shown)
+        _print_wrapped(session.writing.readers_shown)
 
     while True:
         review(session, questions, answers, show_readers, readers=readers)

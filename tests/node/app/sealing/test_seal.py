@@ -103,7 +103,7 @@ def test_a_script_is_always_told_of_readers_whom_it_did_not_name(staff):
 
 def test_readers_that_a_form_has_shown_are_not_shown_or_confirmed_again(staff):
     session = staff.session("Karimov")
-    session.memory.readers_shown = FOR_TOSHEVA
+    session.writing.readers_shown = FOR_TOSHEVA
     with talking("no") as lines:
         write(session, ["Tosheva"], RED)
     assert lines == []

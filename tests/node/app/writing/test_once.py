@@ -14,7 +14,7 @@ def test_write_that_was_noted_but_never_left_the_program_is_done_again_and_then_
         return write_once(session, "row 1", "Burgut", lambda: write_record(session, "case", {"title": "Burgut"})).ids
 
     def die_after_the_note():
-        dying.memory.signed.before_first(bytes(32))
+        dying.writing.signed.before_first(bytes(32))
         raise KeyboardInterrupt
 
     dying = session_of()
