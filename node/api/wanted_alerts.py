@@ -1,6 +1,6 @@
 """Reads from the row of an alert what it puts on the wanted list (`ledger/search/wanted_list.py`)."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING
 
 from ledger.records.field_values import names
@@ -21,9 +21,14 @@ def build_wanted_list(alerts: Iterable[AlertState], *, with_ended: bool = False)
 
 
 def is_on_wanted_list(row: AlertState, *, with_ended: bool = False) -> bool:
-    """Return whether a row is of a readable alert in force. A test wants nothing, but an exercise does."""
+    """Return whether a row is of a readable alert in force that can want anything."""
     is_readable = row["status"] == "ok" and not row.get("masked")
-    return is_readable and (with_ended or is_in_force(row)) and row["fields"].get("status") != "test"
+    return is_readable and (with_ended or is_in_force(row)) and can_want(row["fields"])
+
+
+def can_want(fields: Mapping[str, object]) -> bool:
+    """A test wants nothing, but an exercise does."""
+    return fields.get("status") != "test"
 
 
 def read_wanted_alert(alert: AlertState) -> WantedAlert:

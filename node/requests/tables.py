@@ -12,6 +12,7 @@ from keys.entropy import system_entropy
 from keys.errors import FormatError, LocalError
 from keys.files import replace_file
 from keys.paths import exists
+from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Ledger
 from ledger.records.document import RETRACTED, TAG, Document
 from ledger.records.field_values import names
@@ -73,7 +74,7 @@ def imported_rows(sources: Sources, request: ImportedRowsRequest) -> list[Import
 
 
 def _log_reading(sources: Sources, request: ImportedRowsRequest | EditionsRequest, marked: Sequence[bytes]) -> None:
-    if marked:
+    if marked and not isinstance(sources.ledger, InMemory):  # whoever has decrypted a record signs its reading
         raw_request = request.as_map()
         notes = sources.disclosure.notes(raw_request, [*map(EntryId, marked)])
         sources.disclosure.note({**raw_request, "sign": False}, None, notes)
@@ -100,6 +101,7 @@ def _describe_readable(sources: Sources, entry: Entry, first: Record, document: 
     return {
         "record": entry.id,
         "status": "stands" if document is None else _status_of(document),
+        "type": first.type,
         "time_ms": entry.time_ms,
         "is_marked": bool(handling_level(fields.get("handling")) if document is None else document_mark(document)),
         "is_touched": document is not None,
@@ -151,13 +153,12 @@ def editions(sources: Sources, request: EditionsRequest) -> list[EditionRow]:
             if request.entries_of in (None, part.edition):
                 parts_by_edition.setdefault(part.edition, []).append(part)
         entries = list_edition_entries(db, request.agency, request.entries_of) if request.entries_of else []
-    rows, marked = list[EditionRow](), list[bytes]()
+    rows: list[EditionRow] = []
     for parts in parts_by_edition.values():
         naming = min(parts, key=attrgetter("is_marked"))  # all of its entries name the same file
         if (entry := sources.ledger.entry(naming.first)) is None or entry.body is None:
             continue
         is_masked = naming.is_marked and not request.why
-        marked += [naming.record] * (naming.is_marked and not is_masked)
         counts = Counter[str]()
         for part in parts:
             counts[part.action] += part.size
@@ -175,7 +176,9 @@ def editions(sources: Sources, request: EditionsRequest) -> list[EditionRow]:
                 "entries": [[*pair] for pair in entries],
             }
         )
-    _log_reading(sources, request, marked)
+        if naming.is_marked and not is_masked:
+            rows[-1]["marked_record"] = naming.record
+    _log_reading(sources, request, [row["marked_record"] for row in rows if "marked_record" in row])
     return sorted(rows, key=itemgetter("time_ms"))
 
 

@@ -14,7 +14,7 @@ type NoticeKind = Literal[
     "possibly_wanted", "alike", "differs", "custody", "linked", "empty", "lowered_mark", "cannot_read",
     "not_in_force", "still_open", "taken_over", "no_officer", "not_compared", "target", "text_left_out",
     "updated_alert", "outdated_alert", "shown_tie", "other_agency", "purpose",
-    "summary", "sealed_lead", "gone",
+    "summary", "sealed_lead", "gone", "no_longer_wanted", "unmarked",
 ]  # fmt: skip
 
 

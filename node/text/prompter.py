@@ -17,6 +17,7 @@ from node.text.i18n import _, language
 
 if TYPE_CHECKING:
     from node.text.notices import Notice
+    from node.text.review import Review
 
 
 class Prompter:
@@ -51,6 +52,25 @@ class Prompter:
     def agree(self, question: str, *, default: bool) -> bool:
         """Return the person's yes or no."""
         raise _cannot_ask(question)
+
+    def offer(self, question: str, *, default: bool) -> bool:
+        """Do `agree` for a question on which a plan depends. The answer may be tentative until the `review`."""
+        return self.agree(question, default=default)
+
+    def has_open_offers(self) -> bool:
+        """Return whether an answer to an `offer` is tentative."""
+        return False
+
+    def review(self, review: "Review") -> bool:
+        """Show a review, and return whether the person answers all of its questions with yes."""
+        for notice in review.list_lines():
+            self.notify(notice)
+        for question in review.questions:
+            if question.warning is not None:
+                self.notify(question.warning)
+            if not self.agree(question.text, default=question.is_yes_usual):
+                return False
+        return True
 
     def ask_text(self, question: str, initial: str = "") -> str:
         """Return the text that the person types, starting from `initial`. It may be empty."""

@@ -14,12 +14,11 @@ from keys.signing import PublicKey, SigningKey
 from ledger.compartments.shared_node import find_hidden_spaces
 from node.app.core.store import open_reader
 from node.app.sealing.parse_readers import build_directory
-from node.app.sealing.seal import write_sealed
+from node.app.sealing.seal import confirm_sealing
 from node.client import open_node
 from node.client.sealed_access import fetch
 from node.home import Home
 from node.home.bundle_export import write_bundle
-from protocol.body import encode_record
 from tests.conformance.bundles import Case, entries_in, first_by_default, name_of, valid
 from tests.support.vector_homes import files_of, new_home, officer_at, take_in
 
@@ -27,9 +26,9 @@ from tests.support.vector_homes import files_of, new_home, officer_at, take_in
 def shown_before_signing(home: Home, case: Case) -> list[str]:
     """The names that an officer is shown who writes to a unit, and then does not agree."""
     key, said = SigningKey(bytes.fromhex(case["seed"])), StringIO()
-    session, draft = officer_at(home, key), ("record", encode_record("case", {}), ())
+    session = officer_at(home, key)
     with redirect_stderr(said), patch("sys.stdin", StringIO()), pytest.raises(UsageError, match="nothing was written"):
-        write_sealed(session, "case", [({}, draft)], readers=[case["unit"]])
+        confirm_sealing(session, "case", [{}], readers=[case["unit"]])
     with open_reader(home) as ledger:
         assert ledger.heads.get(key.public).size == 0
         names = {one.name for one in ledger.authority.standings.values()}

@@ -19,8 +19,8 @@ FAULTS = {
     ),
     "a sealed cancellation leaves the plate wanted": (
         "node/app/alerts/alerts.py",
-        '"cancelled" if is_cancelled else "replaced") for alert in sequel.ended]',
-        '"replaced") for alert in sequel.ended if not is_cancelled]',
+        "(alert, cause) for alert in sequel.ended]",
+        "(alert, cause) for alert in sequel.ended if self._is_update]",
     ),
     "erasing a cancellation revives its alert": (
         "node/app/records/erase.py",
@@ -29,7 +29,7 @@ FAULTS = {
     ),
     "retracting an update revives its alert": (
         "node/app/writing/path.py",
-        "sign_changes(session, earlier_steps)",
+        "sign_changes(session, [step for change in changes for step in change.earlier])",
         "pass",
     ),
     "a step replaces only what it names": (

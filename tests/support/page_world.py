@@ -191,9 +191,12 @@ class Window:
         """Send a form, press these buttons in its dialogs, and confirm any summary; the address that it leads to."""
         fields = {**(fields or {}), ":answer": []}
         for words in press:
-            fields[":answer"].append(button(self.post(path, fields).json["dialog"], words))
+            choose_in(self.post(path, fields).json["dialog"], fields, words)
         answer = self.post(path, fields).json
-        if 'class="text summary"' in answer.get("dialog", ""):
+        is_confirmation = 'class="text summary"' in answer.get("dialog", "") or 'type="radio"' in answer.get(
+            "dialog", ""
+        )
+        if is_confirmation:
             fields[":answer"].append(button(answer["dialog"]))
             answer = self.post(path, fields).json
         assert "go" in answer, answer
@@ -206,6 +209,25 @@ class Window:
 def buttons(html: str) -> dict[str, str]:
     """The words of each answer to a question -> its token."""
     return {unescape(words): token for token, words in re.findall(r'"([0-9a-f]{16}\.\d+)"[^>]*>([^<]*)</button', html)}
+
+
+def offers(html: str) -> dict[str, tuple[str, str]]:
+    """The words of each answer to an offer in a review -> its field and value."""
+    found = re.findall(r'type="radio" name="(:offer[^"]+)" value="(\d)"[^>]*>([^<]*)<', html)
+    return {unescape(words): (name, value) for name, value, words in found}
+
+
+def ticks(html: str) -> list[str]:
+    """The tokens of the risks in a review that each need a tick."""
+    return re.findall(r'type="checkbox" name=":answer" value="([^"]+)"', html)
+
+
+def choose_in(html: str, fields: dict[str, Any], words: str = AGREE) -> None:
+    """Add to a form's fields the answer with these words: an offer's, or a button with every risk ticked."""
+    if words in offers(html):
+        fields.update([offers(html)[words]])
+    else:
+        fields[":answer"] += [*ticks(html), button(html, words)]
 
 
 def button(html: str, words: str = AGREE) -> str:

@@ -117,7 +117,7 @@ def _unlock(path: Path) -> tuple[SigningKey, KeyOwner]:
 
 def imported(change: RecordChange) -> RecordChange:
     """Return a change as an import of a table would make it."""
-    return replace(change, is_imported=True)
+    return replace(change, is_imported=True, position=change.position or str(change.after.get("import_key", "line 1")))
 
 
 def in_file(change: RecordChange) -> RecordChange:

@@ -45,6 +45,7 @@ class ImportedRecordRow(TypedDict, total=False):
 
     record: Required[bytes]
     status: Required[RecordStatus]
+    type: str
     time_ms: int
     is_marked: bool
     is_touched: bool  # steps have changed it, so that a new step has something to replace
@@ -99,6 +100,7 @@ class EditionRow(TypedDict):
     step: str  # the type of its first step, if it is a change to many records
     counts: dict[str, int]  # by "new", and by the actions of `EditionStep`
     registers: list[int]  # that its records are in now
+    marked_record: NotRequired[bytes]  # the one from which `file` was read, if that is marked
     entries: list[list[bytes]]  # only for `entries_of`; each is a record, and its own id or that of a step on it
 
 

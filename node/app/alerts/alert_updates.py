@@ -10,10 +10,8 @@ from ledger.records.field_values import expiry_ms, names
 from ledger.records.handling import handling_level, with_mark
 from ledger.search.reviews import asked_ms
 from node.app.alerts.alert_ends import AlertChain
-from node.app.core.interaction import QuestionKind, YesOrNo
 from node.app.core.session import Session
 from node.app.news.reviews import load_usual_review_ms
-from node.app.writing.findings import RuleFinding
 from node.app.writing.shown import notify_once
 from node.app.writing.target import Target
 from node.text.changes import change_lines
@@ -113,25 +111,9 @@ def describe_update(session: Session, alerts: Sequence[Target], update: Mapping[
             changed = [name for name in changed if name != "handling"]  # the day of its review follows its end
         if is_masked:
             yield from (f"  {label(name)}" for name in changed)
-            if "targets" in changed:
-                yield _("Targets that this update does not list are no longer wanted.")
         else:
             lines = change_lines(*({name: fields.get(name) for name in changed} for fields in (before, update)))
             yield from (f"  {line}" for line in lines)
-
-
-def describe_cancelled_update(session: Session, named: Target, update: Target) -> RuleFinding:
-    """Say that an update ends with the named alert. That is a risk if it may want something else."""
-    text = _("This also cancels the update {id}.").format(id=update.short)
-    question = YesOrNo(_("Cancel the alert {id}?").format(id=update.short), _("Cancel the alert"))
-    if (named.marked or update.marked) and not session.purpose():
-        return RuleFinding(Notice(text), QuestionKind.NOT_WANTED, question)
-    named_targets, targets = (names(list_kept_fields([alert]).get("targets")) for alert in (named, update))
-    if not set(targets) <= set(named_targets):
-        loss = _("These will no longer be wanted: {targets}").format(targets=", ".join(targets))
-        return RuleFinding(Notice(f"{text} {loss}", is_alarm=True), QuestionKind.NOT_WANTED, question)
-    kind = None if targets else QuestionKind.NOT_WANTED  # without targets, its text says what it wants
-    return RuleFinding(Notice(text), kind, question)
 
 
 def _list_versions(alert: Target) -> Iterator[dict[str, Value]]:

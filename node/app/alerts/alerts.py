@@ -1,7 +1,8 @@
 """Send, replace and cancel alerts."""
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Final
 
 from keys.errors import UsageError
 from keys.translatable import translatable
@@ -15,14 +16,13 @@ from node.api.request import send
 from node.api.row_state import is_in_force
 from node.app.alerts.alert_ends import list_alerts_to_cancel, load_chain, load_own_updates, warn_of_foreign_updates
 from node.app.alerts.alert_updates import (
-    describe_cancelled_update,
     describe_update,
     find_kept_review_ms,
     list_kept_fields,
     list_replaced_alerts,
     without_past_review_day,
 )
-from node.app.core.interaction import QuestionKind, accepts, ask_text, can_ask, notify
+from node.app.core.interaction import ask_text, can_ask, notify
 from node.app.core.named_marks import list_assigned_parts
 from node.app.core.plain_text_rules import Readers
 from node.app.core.results import WriteResult
@@ -31,18 +31,19 @@ from node.app.news.reviews import keep_records
 from node.app.questions.sending import (
     NO_FIELDS,
     Audience,
+    ask_for_code,
+    ask_for_end,
     check_addressees,
-    declined,
     message_text,
     resolve_units,
-    settle_audience,
     stated_fields,
+    warn_before_typing,
+    write_message,
 )
 from node.app.reading.reader import open_reading
-from node.app.writing.change import RecordChange
+from node.app.writing.change import CommandNames, RecordChange
 from node.app.writing.ended_alerts import list_end_steps, may_end
-from node.app.writing.findings import RuleFinding
-from node.app.writing.path import WriteBatch, tell_findings, write_changes
+from node.app.writing.path import WriteBatch, tell_findings
 from node.app.writing.read import read_record
 from node.app.writing.rules.alert import explain_targets, warn_of_foreign_alert
 from node.app.writing.rules.replaced_alert import warn_of_unmarked_update
@@ -57,7 +58,11 @@ from protocol.limits import NEVER_MS
 lazy from ledger.search.language.target_parts import split_targets
 lazy from node.app.hits.auto_watch import warn_of_lasting_watches, warn_of_unwatched
 lazy from node.app.hits.keeping import follow_changed_records
+lazy from node.app.writing.gate.alert_targets import list_wanted, wanted_now
+lazy from node.app.writing.gate.kept_targets import keep_earlier_targets, without_targets
 lazy from node.app.writing.text_targets import follow_text
+
+_PRECEDENCES: Final = ("routine", "priority", "immediate", "flash")
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,6 +73,8 @@ class _Sequel:
     linked: Sequence[Target] = ()  # the alerts that it names
     ended: Sequence[Target] = ()  # the alerts on which its writer signs an end
     is_done: bool = False  # they are cancelled already
+    own_updates: Sequence[Target] = ()  # of another agency's alert, which a cancellation of that ends all the same
+    named_targets: Sequence[str] = ()  # those of the alert whose id a cancellation gives
 
     @property
     def follows_sealed(self) -> bool:
@@ -87,6 +94,8 @@ def send_alert(
     replaces: str | None = None,
     cancels: str | None = None,
     fields: Mapping[str, Value] = NO_FIELDS,
+    dropped: Sequence[str] = (),
+    named_targets: Sequence[str] = (),
     confirms: bool = True,
     named_mark_parts: Collection[str] | None = None,
 ) -> WriteResult:
@@ -94,10 +103,11 @@ def send_alert(
 
     `replaces` or `cancels` is the id of an earlier alert. The new one then goes to the same units unless `to` names
     others, and it is as protected as the earlier one. `fields` are further fields of the alert, such as its headline.
-    An update keeps all that it does not name; None removes a field. With `confirms`, a person is asked first.
+    An update keeps all that it does not name; None removes a field. It also keeps the earlier targets, apart from
+    those that are `dropped`, and the `named_targets` that `fields` leave out. With `confirms`, a person is asked first.
     `named_mark_parts` is for a form that showed the mark; by default they are the parts that `fields` state.
     """
-    if instruction is None and replaces and (to or fields):
+    if instruction is None and replaces and (to or fields or dropped):
         instruction = ""  # the earlier one is kept
     if instruction is None:
         _check_text_can_be_asked(is_cancellation=bool(cancels))
@@ -105,12 +115,16 @@ def send_alert(
     if to or not earlier_id:
         to = resolve_units(session, to)
     may_ask = confirms and session.is_answering
-    sequel = _plan_sequel(session, replaces, cancels, to, has_targets="targets" in fields, may_ask=may_ask)
+    sequel = _plan_sequel(
+        session, replaces, cancels, to, has_targets="targets" in fields or bool(dropped), may_ask=may_ask
+    )
     if sequel.is_done:
         return WriteResult(notices=(Notice(_("{id} is cancelled already").format(id=sequel.linked[0].short)),))
 
     alert = sequel.fields | stated_fields(to=[*to]) | dict(fields)
     alert |= _ask_targets() if instruction is None and not earlier_id and "targets" not in fields else {}
+    if dropped:
+        alert["targets"] = [*without_targets(names(alert.get("targets")), dropped, sequel.ended)]
     named_parts = list_assigned_parts(fields) if named_mark_parts is None else named_mark_parts
     alert["handling"] = keep_mark(alert.get("handling"), handling_level(sequel.fields.get("handling")), named_parts)
     if replaces:
@@ -119,45 +133,84 @@ def send_alert(
         _quote_earlier(session, earlier, to)
     units = names(alert.get("to"))
     _check_new_addressees(session, sequel, units)
-    _show_targets(session, names(sequel.fields.get("targets")), names(alert.get("targets")))
 
-    readers: Readers = None
-    if sequel.follows_sealed:
-        readers = [*to]  # without names, it takes the readers of the earlier alert
-    else:
-        command = _name_command(replaces, cancels)
-        choice = settle_audience(session, audience, units, command, has_text=instruction is not None)
-        if choice is None:
-            return declined()
-        if choice is Audience.ADDRESSEES:
-            readers = _list_existing(session, units) or [session.key[1].agency]
-
+    named = CommandNames([*sequel.named_targets, *split_targets([*dropped, *named_targets])])
+    draft = _AlertDraft(session, sequel, alert, to, named, named_parts)
+    command, is_dialogue = _name_command(replaces, cancels), instruction is None and not earlier_id
+    audience = Audience.EVERY_AGENCY if sequel.follows_sealed else audience  # of those who read the earlier alert
+    if instruction is None:
+        draft.show_targets()
+        warn_before_typing(session, audience, command)
     question = _("Why is it cancelled?") if cancels else _("What should they do?")
     is_secret = audience is Audience.ADDRESSEES or sequel.follows_secret
     with message_text(session, instruction, question, earlier_id or ",".join(to), is_secret=is_secret) as text:
         alert["instruction"] = fields.get("instruction") or text or alert.get("instruction")
-        change = read_record(session, "alert", stated_fields(**alert), readers=readers)
-        change.named_mark_parts, change.kept_ids = named_parts, [*find_ids(sequel.fields)]
-        change = _follow_updated_text(session, sequel, change) if replaces else change
-        is_sealed = sequel.follows_sealed or bool(readers)
-        kept_ms = find_kept_review_ms(session, sequel.ended, change.fields) if replaces else None
-        if replaces and (due_ms := kept_ms or asked_ms(change.fields.get("handling"))):
-            notify(Notice(_("The update is due for review on {day}.").format(day=day_of(due_ms))))
-        if replaces and not _review_update(session, sequel, change.fields, is_sealed=is_sealed, confirms=confirms):
-            return declined()
-        is_reviewed = bool(replaces and may_ask and sequel.ended) and session.passphrase_fd is None
-        written = write_changes(session, [change], WriteBatch(confirms=False if is_reviewed else None))
-    written = replace(written, notices=(*written.notices, *_end_earlier(session, sequel, is_cancelled=bool(cancels))))
-    warnings = _warn_of_unchanged_watches(session, sequel, change.fields) if replaces and is_sealed else []
-    written = written.with_notices(*warnings)
-    if kept_ms is not None:
-        _keep_update(session, written.ids[0].hex(), kept_ms)
+        alert |= _ask_urgency_and_end(alert) if is_dialogue and session.is_answering else {}
+        is_confirmed = is_dialogue or (replaces and may_ask and sequel.ended and session.passphrase_fd is None)
+        draft.batch.shown.confirms = True if is_confirmed else None if confirms or replaces else False
+        written = write_message(session, draft.read, audience, command, draft.batch, units)
+    if not written.ids:
+        return written
+    written = written.with_notices(*draft.follow_up(written.ids[0].hex()))
     if cancels or not can_ask():
         return written
     return written.with_notices(
         Notice("", _("to see who has read it: {command}").format(command="hamkor alert list")),
         Notice("", _("to cancel it: {command}").format(command=f"hamkor alert cancel {written.ids[0].hex()[:7]}")),
     )
+
+
+@dataclass(slots=True)
+class _AlertDraft:
+    """An alert whose fields are settled. It is read again if the officer chooses to seal it after all."""
+
+    session: Session
+    sequel: _Sequel
+    fields: Mapping[str, Value]
+    to: Sequence[str]  # as they were named
+    named: CommandNames
+    named_mark_parts: Collection[str]
+    batch: WriteBatch = field(default_factory=WriteBatch)
+    _change: RecordChange = field(init=False)
+
+    @property
+    def _is_update(self) -> bool:
+        return self.sequel.fields["kind"] == "update"
+
+    def show_targets(self) -> None:
+        """Show how the new targets are understood. Those that an update keeps were explained when they were new."""
+        session, kept_targets = self.session, names(self.sequel.fields.get("targets"))
+        tell_findings(session, [*explain_targets(kept_targets, names(self.fields.get("targets")))])
+        kept_notices = [finding.notice for finding in explain_targets((), kept_targets)]
+        session.writing.shown.update(notice.text for notice in kept_notices)
+        session.accepted_warnings.update(kept_notices)
+
+    def read(self, audience: Audience) -> list[RecordChange]:
+        session, sequel = self.session, self.sequel
+        readers: Readers = [*self.to] if sequel.follows_sealed else None  # without names, the earlier alert's readers
+        if audience is Audience.ADDRESSEES:
+            readers = _list_existing(session, names(self.fields.get("to"))) or [session.key[1].agency]
+        self.show_targets()
+        change = read_record(session, "alert", stated_fields(**self.fields), readers=readers)
+        change.named_mark_parts, change.kept_ids = self.named_mark_parts, [*find_ids(sequel.fields)]
+        change.ends, change.names = [*sequel.ended, *sequel.own_updates], self.named
+        cause = "replaced" if self._is_update else "cancelled"
+        change.later = list_end_steps(session, [(alert, cause) for alert in sequel.ended])
+        if self._is_update:
+            change = _follow_updated_text(session, sequel, keep_earlier_targets(session, change))
+            self.batch.shown.lines = _describe_update(session, sequel, change.fields)
+        self._change = change
+        return [change]
+
+    def follow_up(self, alert_id: str) -> list[Notice]:
+        """Do what is left once the alert is signed, and return what to say."""
+        session, sequel, fields = self.session, self.sequel, self._change.fields
+        if not self._is_update:
+            return _end_watches(session, sequel)
+        if (kept_ms := find_kept_review_ms(session, sequel.ended, fields)) is not None:
+            _keep_update(session, alert_id, kept_ms)
+        is_sealed = sequel.follows_sealed or self._change.readers
+        return _warn_of_unchanged_watches(session, sequel, fields) if is_sealed else []
 
 
 def _follow_updated_text(session: Session, sequel: "_Sequel", update: RecordChange) -> RecordChange:
@@ -177,6 +230,12 @@ def _renew_review_day(handling: Value, stated: Mapping[str, Value]) -> Value:
     return without_past_review_day(handling, NEVER_MS if has_new_end else wall_ms())
 
 
+def _ask_urgency_and_end(stated: Mapping[str, Value]) -> dict[str, Value]:
+    precedence = stated.get("precedence") or ask_for_code(_("How urgent is it?"), "precedence", _PRECEDENCES)
+    end = stated.get("valid_until") or ask_for_end(_("Until when? Type nothing if it has no end."))
+    return stated_fields(precedence=precedence, valid_until=end)
+
+
 def _ask_targets() -> dict[str, Value]:
     targets: list[Value] = []
     question = _("Who or what is wanted? Type one plate, phone, document or name, or nothing to go on.")
@@ -184,14 +243,6 @@ def _ask_targets() -> dict[str, Value]:
         targets.append(target)
         question = _("Anything else that is wanted? Type nothing to go on.")
     return {"targets": targets} if targets else {}
-
-
-def _show_targets(session: Session, kept_targets: Sequence[str], targets: Sequence[str]) -> None:
-    """Show how the new targets are understood, before the person is asked whether to send the alert."""
-    tell_findings(session, [*explain_targets(kept_targets, targets)])
-    kept_notices = [finding.notice for finding in explain_targets((), kept_targets)]
-    session.writing.shown.update(notice.text for notice in kept_notices)
-    session.accepted_warnings.update(kept_notices)
 
 
 def _warn_of_unchanged_watches(session: Session, sequel: _Sequel, update: Mapping[str, Value]) -> list[Notice]:
@@ -230,7 +281,7 @@ def _plan_sequel(
         # A script that only changes the text must not bring back the targets of a crossed correction.
         return _plan_update(session, replaces, with_crossed=has_targets or may_ask)
     if cancels:
-        return _plan_cancellation(session, cancels, to, may_ask=may_ask)
+        return _plan_cancellation(session, cancels, to)
     return _Sequel({"kind": "alert", "status": "exercise" if session.home.exercise else "actual"})
 
 
@@ -249,7 +300,7 @@ def _plan_update(session: Session, id_: str, *, with_crossed: bool) -> _Sequel:
     return _Sequel(fields, alerts, alerts if is_binding else ())
 
 
-def _plan_cancellation(session: Session, id_: str, to: Sequence[str], *, may_ask: bool) -> _Sequel:
+def _plan_cancellation(session: Session, id_: str, to: Sequence[str]) -> _Sequel:
     """Plan the cancellation of an alert with its updates. It goes to their addressees, as far as those still exist.
 
     A cancelled alert is cancelled again only in order to tell the units `to`.
@@ -269,10 +320,9 @@ def _plan_cancellation(session: Session, id_: str, to: Sequence[str], *, may_ask
     if chain.members[named.record.hex()]["cause"] and not to:  # it takes the targets and readers of what is in force
         named = max(updates, key=lambda alert: (alert.mine is not None, alert.is_secret), default=named)
     ending_updates = updates if is_binding else load_own_updates(session, named)
-    findings = [describe_cancelled_update(session, chain.named, update) for update in ending_updates]
-    if is_binding and may_ask and not any(finding.kind for finding in findings):
-        findings += _check_several_targets(named)
-    tell_findings(session, findings)
+    notify_once(
+        session, (Notice(_("This also cancels the update {id}.").format(id=one.short)) for one in ending_updates)
+    )
     alike = [alert for alert in (chain.named, named, *alerts) if alert.readers == named.readers]
     units = [*dict.fromkeys(unit for alert in alike for unit in alert.to)]
     fields: dict[str, Value] = {
@@ -281,14 +331,10 @@ def _plan_cancellation(session: Session, id_: str, to: Sequence[str], *, may_ask
         "to": [*(_list_existing(session, units) or units)],
         "links": [{"to": named.record.hex(), "relation": "cancels"}],
     }
-    return _Sequel(fields, [named], alerts if is_binding else ())
-
-
-def _check_several_targets(cancelled: Target) -> Iterator[RuleFinding]:
-    """Whoever has found one of them may expect the others to stay wanted."""
-    if len(split_targets(cancelled.all_targets)) > 1:
-        notice = Notice(_("This ends the search for all of the alert's targets."), is_alarm=True)
-        yield RuleFinding(notice, QuestionKind.CONFIRMATION, _("Cancel the alert {id}?").format(id=cancelled.short))
+    named_targets = list_wanted(wanted_now(chain.named, if_in_force=True))
+    if is_binding:
+        return _Sequel(fields, [named], alerts, named_targets=named_targets)
+    return _Sequel(fields, [named], own_updates=ending_updates, named_targets=named_targets)
 
 
 def _list_existing(session: Session, units: Sequence[str]) -> list[str]:
@@ -297,30 +343,24 @@ def _list_existing(session: Session, units: Sequence[str]) -> list[str]:
     return [unit for unit in units if unit in existing_units]
 
 
-def _review_update(
-    session: Session, sequel: _Sequel, update: Mapping[str, Value], *, is_sealed: bool, confirms: bool
-) -> bool:
-    """Show what an update changes, and return whether to sign it. Raises UsageError if it would not be in force."""
+def _describe_update(session: Session, sequel: _Sequel, update: Mapping[str, Value]) -> list[str]:
+    """Return a line for all that an update changes. Raises UsageError if it would not be in force."""
     ends_ms = expiry_ms("alert", update)
     if ends_ms is not None and ends_ms <= wall_ms() and update["valid_until"] == sequel.fields.get("valid_until"):
         raise UsageError(
             "the alert has expired, and an update keeps its end; nothing was written",
             hint=translatable("give a new end with --until"),
         )
-    for line in describe_update(session, sequel.ended, update):
-        notify(Notice(line))
-    if is_sealed and any(alert.mine is None for alert in sequel.ended):
-        notify(Notice(_("The update is sealed. For all others the alert ends, and its targets are no longer wanted.")))
-    needs_confirming = confirms and sequel.ended and session.passphrase_fd is None
-    return not needs_confirming or accepts(session, QuestionKind.CONFIRMATION, _("Send it?"), default=True)
+    lines = [*describe_update(session, sequel.ended, update)]
+    if due_ms := find_kept_review_ms(session, sequel.ended, update) or asked_ms(update.get("handling")):
+        lines.append(_("The update is due for review on {day}.").format(day=day_of(due_ms)))
+    return lines
 
 
-def _end_earlier(session: Session, sequel: _Sequel, *, is_cancelled: bool) -> list[Notice]:
-    """Write the end on each earlier alert. A cancelled sealed alert also loses the targets that its desk kept."""
-    ends = [(alert, "cancelled" if is_cancelled else "replaced") for alert in sequel.ended]
-    write_changes(session, list_end_steps(session, ends))
+def _end_watches(session: Session, sequel: _Sequel) -> list[Notice]:
+    """A cancelled sealed alert also loses the targets that its desk kept."""
     sealed = next((alert for alert in sequel.ended if alert.mine is not None), None)
-    if not is_cancelled or sealed is None or sealed.mine is None or sealed.agency != session.key[1].agency:
+    if sealed is None or sealed.mine is None or sealed.agency != session.key[1].agency:
         return []
     with session.node() as node:
         return [*follow_changed_records(session, node, sealed.mine.opened.records.related_alerts(sealed.record))]

@@ -8,7 +8,7 @@ from ledger.records.document import LINK
 from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.request import send
 from node.app.case_contents.members import NAME_ONLY, load_members
-from node.app.core.interaction import QuestionKind, YesOrNo, can_ask, insist
+from node.app.core.interaction import QuestionKind, YesOrNo, can_ask, insist, planning
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.case_links import INCLUDES, PART_OF
@@ -84,9 +84,10 @@ def remove_from_case(session: Session, record_id: str, case_id: str) -> WriteRes
             raise error
         return WriteResult().with_notices(Notice(_("{id} is not in the case {case}.").format(**names)))
     batch = WriteBatch()
-    preview(session, steps, batch)  # so that nobody is asked before a refusal
-    confirm_removal(session, case, record)
-    written = write_changes(session, steps, batch)
+    with planning(session):
+        preview(session, steps, batch)  # so that a script hears of a refusal first
+        confirm_removal(session, case, record)
+        written = write_changes(session, steps, batch)
     if comes_along or any(
         after for step in steps if step.fields.get("remove") for _before, after in step.members.values()
     ):

@@ -9,14 +9,14 @@ from dataclasses import replace
 
 from keys.errors import UsageError
 from ledger.records.field_values import named_officer, names
-from node.app.core.interaction import DeclinedError, QuestionKind, confirmed, insist, notify
+from node.app.core.interaction import QuestionKind, confirmed, insist, notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.questions.sending import Audience, declined, message_text, settle_audience, stated_fields
+from node.app.questions.sending import Audience, message_text, stated_fields, warn_before_typing, write_message
 from node.app.reading.case_links import PART_OF
 from node.app.writing.change import RecordChange
 from node.app.writing.marks import take_marks
-from node.app.writing.path import WriteBatch, write_changes
+from node.app.writing.path import WriteBatch
 from node.app.writing.read import read_record
 from node.app.writing.sources import RecordFinder, RecordSource
 from node.app.writing.target import target_of
@@ -43,31 +43,28 @@ def send_tasks(
     case, units = _find_case(session, case_id) if case_id else None, [*assignees]
     is_case_sealed = case is not None and case.view is not None
     command = f"rfi task --to {','.join(units)}"
-    choice = settle_audience(
-        session, Audience.ADDRESSEES if is_case_sealed else audience, units, command, has_text=text is not None
-    )
-    if choice is None:
-        return declined()
-    is_sealed, batch = choice is Audience.ADDRESSEES, WriteBatch()
+    audience, batch = Audience.ADDRESSEES if is_case_sealed else audience, WriteBatch()
+    is_sealed = audience is Audience.ADDRESSEES
+    if text is None:
+        warn_before_typing(session, audience, command)
     is_case_secret = case is not None and (is_case_sealed or bool(case.mark))
     shared_fields = {**fields, **_take_from_case(session, case, fields), "kind": "task"}
     question = _("What should be done?")
     with message_text(session, text, question, ",".join(units), is_secret=is_sealed or is_case_secret) as task_text:
-        tasks = [
-            read_record(
-                session,
-                "rfi",
-                shared_fields | stated_fields(to=[unit], officer=officer, question=task_text),
-                readers=[unit] if is_sealed else None,
-            )
-            for unit, officer in assignees.items()
-        ]
-        if case is not None and is_case_sealed:
-            tasks = _add_readers_of_case(session, tasks, case, batch)
-        try:
-            return write_changes(session, tasks, batch)
-        except DeclinedError:
-            return declined()
+
+        def read(readers: Audience) -> list[RecordChange]:
+            tasks = [
+                read_record(
+                    session,
+                    "rfi",
+                    shared_fields | stated_fields(to=[unit], officer=officer, question=task_text),
+                    readers=[unit] if readers is Audience.ADDRESSEES else None,
+                )
+                for unit, officer in assignees.items()
+            ]
+            return _add_readers_of_case(session, tasks, case, batch) if case is not None and is_case_sealed else tasks
+
+        return write_message(session, read, audience, command, batch, units)
 
 
 def send_task(session: Session, fields: Mapping[str, Value], *, case_id: str, is_sealed: bool) -> WriteResult:

@@ -15,6 +15,7 @@ class WriteResult:
     addressees: frozenset[str] = frozenset()  # the units and agencies that it must reach to count as sent
     notices: tuple[Notice, ...] = ()
     is_declined: bool = False  # the person was asked and said no, so nothing was signed
+    falls_short: bool = field(default=False, kw_only=True)  # a target is not wanted, or its addressee cannot read it
     steps_on: EntryId | None = field(default=None, kw_only=True)  # the record, if all the ids are of steps on it
 
     def with_notices(self, *notices: Notice) -> "WriteResult":
@@ -27,6 +28,7 @@ class WriteResult:
             self.ids + later.ids,
             self.addressees | later.addressees,
             self.notices + later.notices,
+            falls_short=self.falls_short or later.falls_short,
             steps_on=records.pop() if len(records) == 1 else None,
         )
 

@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Final
 
+from node.app.core.interaction import check_reviewed, note_signature
 from protocol import list_limits
 from protocol.ids import EntryId
 
@@ -28,12 +29,16 @@ class SignedEntries:
 
     def announce(self, drafts: "Sequence[Draft]", ids: Sequence[EntryId]) -> None:
         """Take note of entries that are signed in memory only. Nobody else can have seen them yet."""
-        if self.before_first is not None and not self.ids and (wanted_ids := self._select(drafts, ids)):
-            self.before_first(wanted_ids[0])
+        if wanted_ids := self._select(drafts, ids):
+            check_reviewed()
+            if self.before_first is not None and not self.ids:
+                self.before_first(wanted_ids[0])
 
     def add(self, drafts: "Sequence[Draft]", ids: Sequence[EntryId]) -> None:
         """Take note of entries that are durable."""
         wanted_ids = self._select(drafts, ids)
+        if wanted_ids:
+            note_signature()
         self.ids += wanted_ids[: list_limits.SIGNED_IDS - len(self.ids)]
 
     def add_earlier(self, entry_id: EntryId) -> None:

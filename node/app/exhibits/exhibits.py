@@ -34,8 +34,10 @@ from node.app.writing.custody import (
     warn_before_giving,
     warn_before_taking,
 )
-from node.app.writing.path import WriteBatch, warn_of_plain_step, write_changes, write_step
+from node.app.writing.differences import warn_of_plain_step
+from node.app.writing.path import WriteBatch, write_changes, write_step
 from node.app.writing.read import read_step
+from node.app.writing.review import Presentation
 from node.app.writing.shown import notify_once
 from node.app.writing.target import Target, target_of
 from node.text.changes import (
@@ -92,7 +94,7 @@ def give_exhibit(
     typed = stated_fields(to=to, seal_no=condition.seal_no, net_mass_g=condition.mass_g) | dict(fields)
     give = read_step(session, held.exhibit, "give", typed)
     try:
-        return write_changes(session, [give], WriteBatch(confirms=must_confirm or None))
+        return write_changes(session, [give], WriteBatch(Presentation(confirms=must_confirm or None)))
     except DeclinedError:
         return declined()
 

@@ -16,6 +16,7 @@ from node.app.records.proposals import read_answer
 from node.app.writing.case_ties import read_ties
 from node.app.writing.change import RecordChange
 from node.app.writing.read import read_correction, read_step
+from node.app.writing.retraction import retraction_fields
 from node.app.writing.target import Target, target_of
 from node.text.i18n import _
 from node.text.labels import is_bookkeeping, label, relation_label
@@ -32,7 +33,9 @@ class ManyAction:
     steps: Container[str] | None = None  # as in `target_of`
     needs_purpose: bool = False  # for a marked record
     takes_retracted: bool = False  # from a query
-    answers_proposals: bool = False  # which cannot be undone
+    answers_proposals: bool = False
+    removed_targets: Sequence[str] = ()  # that its words name
+    content: object = None  # what it writes, as far as its title does not say
     ask: Callable[[Target], None] | None = None  # about a risk that only the action knows, for a record that changes
 
 
@@ -43,7 +46,8 @@ def fixing(session: Session, words: Sequence[str], unset: Sequence[str] = ()) ->
         return [read_field_edits(session, target, words, unset, is_repeatable=True)]
 
     title = f"{_('correction')}: {'; '.join([*words, *(f'{name}=' for name in unset)])}"
-    return ManyAction(title, read, CORRECTING_STEPS, needs_purpose=True)
+    removed = [word.removeprefix("targets-=") for word in words if word.startswith("targets-=")]
+    return ManyAction(title, read, CORRECTING_STEPS, needs_purpose=True, removed_targets=removed)
 
 
 def setting(session: Session, values: Mapping[str, Value]) -> ManyAction:
@@ -52,7 +56,7 @@ def setting(session: Session, values: Mapping[str, Value]) -> ManyAction:
     def read(target: Target) -> list[RecordChange]:
         return [read_correction(session, target, values)]
 
-    return ManyAction(_("correction"), read, CORRECTING_STEPS, needs_purpose=True)
+    return ManyAction(_("correction"), read, CORRECTING_STEPS, needs_purpose=True, content=values)
 
 
 def tagging(session: Session, add: Sequence[str], remove: Sequence[str] = ()) -> ManyAction:
@@ -101,12 +105,9 @@ def retracting(session: Session, reason: str, *, keep_text: bool = False) -> Man
         raise UsageError("a reason is required", hint=translatable("--undo restores the record"))
 
     def read(target: Target) -> list[RecordChange]:
-        hides = target.mine is not None and target.agency == session.key[1].agency and not keep_text
         if target.cause == "retracted":  # also by an import: undoing a second retraction would end the first
             return []
-        if hides and target.type == "case":  # its members are first tied to the case that continues it
-            raise UsageError("a sealed case is retracted by itself, not among other records")
-        fields: dict[str, Value] = {"reason": reason, "hide": True} if hides else {"reason": reason}
+        fields = retraction_fields(target, session.key[1].agency, reason, keep_text=keep_text)
         return [read_step(session, target, "retract", fields)]
 
     return ManyAction(_("retraction: {reason}").format(reason=reason), read, steps=())

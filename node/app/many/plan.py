@@ -2,35 +2,30 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Final
 
-from keys.entropy import system_entropy
 from keys.errors import LocalError, UsageError
 from keys.patterns import WHOLE_ID
-from ledger.records.view import summary
-from node.app.core.interaction import DeclinedError, QuestionKind, YesOrNo, accepts, count_on, insist, notify, progress
+from node.app.core.interaction import RISKS, YesOrNo, count_on, insist, notify, planning, progress
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.many.actions import ManyAction
 from node.app.many.selection import ChosenRecords, check_expected, list_chosen_ids
 from node.app.reading.purpose import note_sealed_ids, prompt_for_purpose
-from node.app.writing.change import RecordChange
+from node.app.tables.importing.unfinished_editions import choose_edition, name_command, signing_edition
+from node.app.writing.change import CommandNames, RecordChange
 from node.app.writing.findings import RuleFinding
-from node.app.writing.path import WriteBatch, describe_difference, list_obstacles, preview, write_changes
+from node.app.writing.path import WriteBatch, list_obstacles, write_changes
 from node.app.writing.read import in_edition
+from node.app.writing.review import Presentation
 from node.app.writing.target import Target, load_plain_targets, target_of
 from node.text.cut_list import cut_list
-from node.text.formatting import fit
 from node.text.i18n import _
-from node.text.labels import in_words, step_label, type_label
 from node.text.notices import Notice, notice_of
-from node.text.prompter import Unattended, current_prompter, id_and_name, prompting
+from node.text.prompter import Unattended, current_prompter, prompting
 from node.text.record_state import warn_of_restored_alerts
+from node.text.review import ReviewQuestion
 from protocol import list_limits
 from protocol.schema import is_proposal
-
-_EDITION_DIGITS: Final = 7
-_SUMMARY_CHARS_MAX: Final = 60
 
 
 @dataclass(slots=True)
@@ -64,25 +59,26 @@ class _Reader(Unattended):
 
 def change_many(session: Session, chosen: ChosenRecords, action: ManyAction) -> tuple[RecordFates, WriteResult]:
     """Sign an action on all the chosen records that do not refuse it. Raises UsageError if all of them do."""
-    plan = _Plan(session, action)
+    plan = _Plan(session, chosen, action)
     with session.node():  # a stopped node is then opened once, and not for each record
-        targets = plan.load(list_chosen_ids(session, chosen), is_query=chosen.where is not None)
+        targets = plan.load()
         check_expected(session, chosen, len(targets))
         plan.read(targets)
-    plan.show()
     outcome = plan.outcome
-    if outcome.refused and not (plan.changes or outcome.held):
+    if plan.changes:
+        return outcome, plan.sign()
+    for notice in plan.list_counts():
+        notify(notice)
+    if outcome.refused and not outcome.held:
         raise UsageError("nothing was written: {why}", why=next(iter(outcome.refused.values())))
-    if not plan.changes:
-        return outcome, WriteResult(notices=(Notice(_("There is nothing to sign.")),))
-    plan.confirm()
-    return outcome, plan.sign()
+    return outcome, WriteResult(notices=(Notice(_("There is nothing to sign.")),))
 
 
 class _Plan:
-    def __init__(self, session: Session, action: ManyAction) -> None:
-        self._session, self._action = session, action
-        self._batch = WriteBatch(confirms=False)
+    def __init__(self, session: Session, chosen: ChosenRecords, action: ManyAction) -> None:
+        self._session, self._chosen, self._action = session, chosen, action
+        self._batch = WriteBatch()
+        self._is_by_sealed: dict[str, bool] = {}  # as in `list_chosen_ids`
         self._planned: dict[str, tuple[Target, list[RecordChange]]] = {}
         self._risks: dict[RuleFinding, list[str]] = {}  # with the ids of their records
         self._remarks: dict[Notice, None] = {}
@@ -93,9 +89,11 @@ class _Plan:
     def changes(self) -> list[RecordChange]:
         return [change for _target, changes in self._planned.values() for change in changes]
 
-    def load(self, ids: Sequence[str], *, is_query: bool) -> list[Target]:
+    def load(self) -> list[Target]:
         """Return the records with their content. A query passes over marked ones, unless there is a purpose."""
-        session, action = self._session, self._action
+        session, action, is_query = self._session, self._action, self._chosen.where is not None
+        self._is_by_sealed = list_chosen_ids(session, self._chosen)
+        ids = [*self._is_by_sealed]
         if session.purpose() and not is_query:
             with session.node() as node:
                 note_sealed_ids(session, node, [*ids])
@@ -151,13 +149,22 @@ class _Plan:
         reader = _Reader()
         try:
             with prompting(reader):
-                changes = [replace(change, position=target.short) for change in self._action.read(target)]
+                names = self._name_for(target)
+                changes = [replace(change, position=target.short, names=names) for change in self._action.read(target)]
         except UsageError as error:
             reasons = reader.notices or [notice_of(error)]
             self.outcome.refused[target.record.hex()] = "; ".join(notice.text for notice in reasons)
             return None
         self._remarks |= dict.fromkeys(reader.notices)
         return changes
+
+    def _name_for(self, target: Target) -> CommandNames:
+        """A query names no alert, but only the targets that are among its words."""
+        where = self._chosen.where
+        if where is None or self._action.answers_proposals:
+            return CommandNames()
+        targets = [where, *where.split(), *self._action.removed_targets]
+        return CommandNames(targets, is_selected_by_sealed=self._is_by_sealed[target.record.hex()])
 
     def _decide(self, target: Target, checked: Sequence[tuple[RecordChange, list[RuleFinding]]]) -> None:
         """Note a record's fate. As in `write_changes`, a step that is refused is never said to hold already."""
@@ -169,7 +176,7 @@ class _Plan:
         for change, risks in checked:
             if not self._batch.rules(session, change.type).is_held(change):
                 needed.append(change)
-                for risk in risks:
+                for risk in (risk for risk in risks if risk.kind in RISKS):
                     self._risks.setdefault(risk, []).append(id_)
         if not needed:
             self.outcome.held.append(id_)
@@ -180,55 +187,55 @@ class _Plan:
         else:
             self.outcome.changed.append(id_)
 
-    def show(self) -> None:
+    def list_counts(self) -> list[Notice]:
         outcome = self.outcome
-        notices = [
-            Notice(self._action.title),
-            *self._list_records(_("records that change: {count}"), outcome.changed),
-            *self._list_records(_("proposals to other agencies, which decide on them: {count}"), outcome.proposed),
-        ]
         counts = {
+            _("records that change: {count}"): len(outcome.changed),
+            _("proposals to other agencies, which decide on them: {count}"): len(outcome.proposed),
             _("like that already: {count}"): len(outcome.held),
             _("skipped, because they are retracted: {count}"): self._retracted_count,
             _("marked records that may match, and were skipped for want of a purpose: {count}"): outcome.marked_skipped,
         }
-        notices += (Notice(text.format(count=count)) for text, count in counts.items() if count)
-        notices += self._warn_of_alerts()
+        steps = (self._planned[id_][1][0] for id_ in outcome.changed)
+        restored_count = sum(
+            step.type == "alert" and step.step == "retract" and "undo" in step.fields for step in steps
+        )
         remarks = cut_list([*self._remarks], list_limits.DETAIL_ROWS)
-        for notice in (*notices, *_list_refusals(outcome.refused), *remarks.rows, *remarks.notices()):
-            notify(notice)
+        return [
+            Notice(self._action.title),
+            *(Notice(text.format(count=count)) for text, count in counts.items() if count),
+            *warn_of_restored_alerts(restored_count),
+            *_list_refusals(outcome.refused),
+            *remarks.rows,
+            *remarks.notices(),
+        ]
 
-    def _warn_of_alerts(self) -> Iterator[Notice]:
-        changes = (self._planned[id_][1][0] for id_ in self.outcome.changed)
-        steps = [change for change in changes if change.type == "alert" and change.step == "retract"]
-        if count := sum(change.target is not None and not change.target.cause for change in steps):
-            text = _("alerts in force that end, so that their targets are no longer wanted: {count}")
-            yield Notice(text.format(count=count), is_alarm=True)
-        yield from warn_of_restored_alerts(sum("undo" in change.fields for change in steps))
+    def sign(self) -> WriteResult:
+        """Have the plan reviewed, and sign it. Raises DeclinedError or RiskError."""
+        session, action, chosen = self._session, self._action, self._chosen
+        text = _("Sign this for all these records ({count})?").format(count=len(self._planned))
+        question = ReviewQuestion(YesOrNo(text, _("Sign it as shown")))
+        self._batch.shown = Presentation(confirms=True, question=question, counts=self.list_counts())
+        notices = [Notice(_("Records signed for: {count}.").format(count=len(self._planned)))]
+        changes = self.changes
+        command = name_command(action.title, action.content, [*chosen.ids], chosen.where)
+        if not action.answers_proposals:
+            edition = self.outcome.edition = choose_edition(session, command)
+            self._batch.signing = signing_edition(session, command, edition)
+            changes = [in_edition(change, edition) for change in changes]
+            if current_prompter().can_type_commands:
+                advice = _("to take it back: hamkor import --undo {id}").format(id=edition)
+                notices = [Notice(notices[0].text.removesuffix("."), advice)]
+            elif current_prompter().is_person():
+                notices.append(Notice(_("You can take it back on the screen for imports.")))
+        with planning(session):
+            self._put_risks()
+            written = write_changes(session, changes, self._batch)
+        later = cut_list([*dict.fromkeys(written.notices)], list_limits.DETAIL_ROWS)
+        return replace(written, notices=(*notices, *later.rows, *later.notices()))
 
-    def _list_records(self, heading: str, ids: Sequence[str]) -> Iterator[Notice]:
-        """A script gets only the count: the outcome has the ids."""
-        if ids:
-            yield Notice(heading.format(count=len(ids)))
-        if not self._session.is_answering:
-            return
-        listed = cut_list(ids, list_limits.DETAIL_ROWS)
-        for target, changes in map(self._planned.__getitem__, listed.rows):
-            is_hidden = target.marked and not self._session.purpose()
-            text = (
-                _("marked")
-                if is_hidden
-                else fit("; ".join(target.all_targets) or in_words(summary(target.values)), _SUMMARY_CHARS_MAX)
-            )
-            lines = describe_difference(self._session, target, changes[0].assigned) if changes[0].assigned else []
-            lines += [step_label("retract")] * (self._action.answers_proposals and changes[0].step == "retract")
-            labels = "".join(f" [{word}]" for word in (_("sealed") * bool(target.mine), target.marked) if word)
-            name = id_and_name(target.short, f"{type_label(target.type)}: {text}")
-            yield Notice("    " + "; ".join([name + labels, *lines]))
-        yield from listed.notices()
-
-    def confirm(self) -> None:
-        """Ask about each risk, and then once about the whole. Raises DeclinedError or RiskError."""
+    def _put_risks(self) -> None:
+        """Ask about a risk once, however many records have it."""
         session = self._session
         for risk, ids in self._risks.items():
             assert risk.kind is not None, "an obstacle that is no error is a risk"
@@ -238,26 +245,6 @@ class _Plan:
         if self._action.ask is not None:
             for target, _changes in self._planned.values():
                 self._action.ask(target)
-        if not session.is_answering:
-            return
-        preview(session, self.changes, self._batch)
-        text = _("Sign this for all these records ({count})?").format(count=len(self._planned))
-        if not accepts(session, QuestionKind.CONFIRMATION, YesOrNo(text, _("Sign it as shown"))):
-            raise DeclinedError("nothing was changed; nothing was written")
-
-    def sign(self) -> WriteResult:
-        changes, notices = self.changes, [Notice(_("Records signed for: {count}.").format(count=len(self._planned)))]
-        if not self._action.answers_proposals:
-            edition = self.outcome.edition = system_entropy(_EDITION_DIGITS).hex()[:_EDITION_DIGITS]
-            changes = [in_edition(change, edition) for change in changes]
-            if current_prompter().can_type_commands:
-                advice = _("to take it back: hamkor import --undo {id}").format(id=edition)
-                notices = [Notice(notices[0].text.removesuffix("."), advice)]
-            elif current_prompter().is_person():
-                notices.append(Notice(_("You can take it back on the screen for imports.")))
-        written = write_changes(self._session, changes, self._batch)
-        later = cut_list([*dict.fromkeys(written.notices)], list_limits.DETAIL_ROWS)
-        return replace(written, notices=(*notices, *later.rows, *later.notices()))
 
 
 def _list_refusals(refused: Mapping[str, str]) -> Iterator[Notice]:

@@ -9,6 +9,7 @@ from keys.translatable import translatable
 from node.api.incomplete import REASONS
 from node.app.core.interaction import QuestionKind, insist, notify
 from node.app.core.session import Session
+from node.app.reading.doubts import keeping_coverage
 from node.app.reading.reader import open_reading
 from node.app.records.find import read_search
 from node.app.records.selection import select_records
@@ -32,11 +33,14 @@ class ChosenRecords:
     expect: int | None = None
 
 
-def list_chosen_ids(session: Session, chosen: ChosenRecords) -> list[str]:
-    """Return the ids, or those of the records whose present values certainly match. Raises UsageError."""
+def list_chosen_ids(session: Session, chosen: ChosenRecords) -> dict[str, bool]:
+    """Return the ids, or those of the records whose present values certainly match. Raises UsageError.
+
+    Each comes with whether it is of a plain record that matches only through something sealed.
+    """
     if chosen.where is not None and chosen.ids:
         raise UsageError("give either ids or a query, not both")
-    ids = [*dict.fromkeys(chosen.ids)] if chosen.where is None else _select(session, chosen.where)
+    ids = dict.fromkeys(chosen.ids, False) if chosen.where is None else _select(session, chosen.where)
     if len(ids) > RECORDS_MAX:
         raise UsageError(
             "too many records for one command: {count}; the limit is {most}", most=RECORDS_MAX, count=len(ids)
@@ -44,12 +48,16 @@ def list_chosen_ids(session: Session, chosen: ChosenRecords) -> list[str]:
     return ids
 
 
-def _select(session: Session, words: str) -> list[str]:
+def _select(session: Session, words: str) -> dict[str, bool]:
     if not words.strip():
         raise UsageError("the query is empty")
     with open_reading(session) as node:
         query = choose_reading(session, node, read_search(session, node, words)).query
         selection = select_records(session, node, query, only_matches=True)
+        plain_matches = {*selection.plain}
+        if selection.has_sealed_entries and plain_matches:
+            with keeping_coverage(node):
+                plain_matches = {*select_records(session, node, query, plain=True, only_matches=True).plain}
     if doubts := summarize_doubts(session.coverage, _GAPS, _DOUBT_CHARS_MAX):
         text = _("More records may match than this node can find now ({why})").format(why=doubts)
         insist(session, QuestionKind.INCOMPLETE, Notice(text, is_alarm=True), _("Go on with those that it has found?"))
@@ -57,7 +65,10 @@ def _select(session: Session, words: str) -> list[str]:
         notify(
             Notice(_("skipped, because only a similar spelling matches: {count}").format(count=len(selection.alike)))
         )
-    return [record.hex() for record in (*selection.plain, *selection.sealed) if record not in selection.alike]
+    matches = {record: record not in plain_matches for record in selection.plain} | dict.fromkeys(
+        selection.sealed, False
+    )
+    return {record.hex(): is_by_sealed for record, is_by_sealed in matches.items() if record not in selection.alike}
 
 
 def check_expected(session: Session, chosen: ChosenRecords, count: int) -> None:

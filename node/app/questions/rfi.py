@@ -6,44 +6,65 @@ as for `check_unchanged`.
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from typing import Final
 
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.questions.sending import (
     NO_FIELDS,
     Audience,
+    ask_for_code,
+    ask_for_end,
     check_addressees,
     check_unchanged,
-    declined,
     is_from_own_unit,
     message_text,
     quote_answered,
     resolve_units,
-    settle_audience,
     stated_fields,
-    warn_of_readers,
+    warn_before_typing,
+    write_message,
 )
 from node.app.records.sealed_statements import find_sealed_reply
-from node.app.writing.path import write_changes, write_record, write_step
-from node.app.writing.read import read_step
+from node.app.writing.change import RecordChange
+from node.app.writing.path import WriteBatch, write_step
+from node.app.writing.read import read_record, read_step
+from node.app.writing.review import Presentation
 from node.app.writing.target import Target, target_of
 from node.text.i18n import _
 from protocol.codec import Value
+
+_URGENCIES: Final = ("normal", "urgent", "routine")  # the usual one first
 
 
 def ask_units(
     session: Session, question: str | None, *, to: Sequence[str], audience: Audience, fields: Mapping[str, Value]
 ) -> WriteResult:
-    """Send a question to units. `fields` must state its urgency."""
+    """Send a question to units. A person who is asked for its text is also asked how urgent it is."""
     units = resolve_units(session, to)
     check_addressees(session, units)
-    choice = settle_audience(session, audience, units, f"ask {','.join(units)}", has_text=question is not None)
-    if choice is None:
-        return declined()
-    is_sealed = choice is Audience.ADDRESSEES
-    with message_text(session, question, _("Question?"), ",".join(units), is_secret=is_sealed) as text:
+    command, is_dialogue = f"ask {','.join(units)}", question is None
+    if is_dialogue:
+        warn_before_typing(session, audience, command)
+    is_secret = audience is Audience.ADDRESSEES
+    with message_text(session, question, _("Question?"), ",".join(units), is_secret=is_secret) as text:
         request = stated_fields(to=[*units], question=text) | dict(fields)
-        return write_record(session, "rfi", request, readers=units if is_sealed else None)
+        if is_dialogue and session.is_answering:
+            request |= _ask_urgency_and_deadline(request)
+
+        def read(readers: Audience) -> list[RecordChange]:
+            sealed_for = units if readers is Audience.ADDRESSEES else None
+            return [read_record(session, "rfi", {"urgency": _URGENCIES[0], **request}, readers=sealed_for)]
+
+        return write_message(
+            session, read, audience, command, WriteBatch(Presentation(confirms=is_dialogue or None)), units
+        )
+
+
+def _ask_urgency_and_deadline(stated: Mapping[str, Value]) -> dict[str, Value]:
+    urgency = stated.get("urgency") or ask_for_code(_("How urgent is it?"), "urgency", _URGENCIES)
+    due = stated.get("due_at") or ask_for_end(_("By when? Type nothing for the deadline that the urgency sets."))
+    return stated_fields(urgency=urgency, due_at=due)
 
 
 def reply_to(
@@ -59,15 +80,27 @@ def reply_to(
     target = target_of(session, id_, "rfi")
     check_unchanged(target, seen)
     quote_answered(session, target)
-    is_plain_question = target.mine is None
-    is_sealed = is_sealed or find_sealed_reply(session, target) is not None
-    if is_plain_question and not is_sealed:
-        warn_of_readers(session, (), f"reply {target.record.hex()[:7]}")
+    command = f"reply {target.record.hex()[:7]}"
+    if target.mine is not None:
+        audience = Audience.EVERY_AGENCY  # of those who read the question
+    else:
+        is_sealed = is_sealed or find_sealed_reply(session, target) is not None
+        audience = Audience.ADDRESSEES if is_sealed else Audience.NOT_CHOSEN
+    if answer is None:
+        warn_before_typing(session, audience, command)
     is_secret = target.is_secret or is_sealed
     with message_text(session, answer, _("Answer?"), target.record.hex(), is_secret=is_secret) as text:
-        if is_plain_question and is_sealed:
-            return _write_sealed_reply(session, target, {"answer": text, **fields})
-        return write_step(session, target, "reply", stated_fields(answer=text) | dict(fields))
+        steps: list[RecordChange] = []
+
+        def read(readers: Audience) -> list[RecordChange]:
+            reply = read_step(session, target, "reply", stated_fields(answer=text) | dict(fields))
+            steps[:] = [
+                replace(reply, readers=_list_other_side(session, target)) if readers is Audience.ADDRESSEES else reply
+            ]
+            return steps
+
+        written = write_message(session, read, audience, command, WriteBatch())
+        return _point_to_sealed_reply(session, target, written) if written.ids and steps[0].readers else written
 
 
 def refuse(
@@ -94,11 +127,13 @@ def _write_with_reason(
         return write_step(session, target, step, stated_fields(reason=text) | dict(fields))
 
 
-def _write_sealed_reply(session: Session, target: Target, fields: Mapping[str, Value]) -> WriteResult:
-    """Write a sealed reply to a plain question, and a plain one that points to it and stops the clock at every node."""
-    asker = f"unit {target.unit}" if target.unit else f"agency {target.agency}"
-    readers = [*target.to] if is_from_own_unit(session, target) else [asker]
-    sealed = write_changes(session, [replace(read_step(session, target, "reply", fields), readers=readers)])
+def _list_other_side(session: Session, question: Target) -> list[str]:
+    asker = f"unit {question.unit}" if question.unit else f"agency {question.agency}"
+    return [*question.to] if is_from_own_unit(session, question) else [asker]
+
+
+def _point_to_sealed_reply(session: Session, target: Target, sealed: WriteResult) -> WriteResult:
+    """Write a plain reply that points to the sealed one, and stops the clock at every node."""
     pointer = _("The answer is sealed: hamkor show {id}").format(id=sealed.ids[0].hex()[:10])
     session.writing.readers_shown = pointer  # "Every agency will read it" would seem to be about the answer
     plain = write_step(session, replace(target, named=target.record.hex(), step=None), "reply", {"answer": pointer})

@@ -1,6 +1,6 @@
 """What alerts, questions and answers have in common before they are signed: their addressees and their readers."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager, suppress
 from enum import Enum, auto
 from types import MappingProxyType
@@ -8,17 +8,23 @@ from typing import Final
 
 from keys.errors import UsageError
 from keys.workplace import workplace_of
-from ledger.records.field_values import extract_message
-from node.app.core.interaction import QuestionKind, accepts, can_ask, notify
+from ledger.records.field_values import extract_message, time_ms
+from node.app.core.interaction import DeclinedError, QuestionKind, accepts, ask_text, can_ask, choose, notify, planning
 from node.app.core.results import DECLINED, WriteResult
 from node.app.core.session import Session
 from node.app.core.typed_text import text_to_sign
 from node.app.forms.unit_match import means_every_unit
 from node.app.writing.addressees import check_units
+from node.app.writing.change import RecordChange
+from node.app.writing.path import WriteBatch, write_changes
 from node.app.writing.target import Target
+from node.system.clock import wall_ms
 from node.text.i18n import _
+from node.text.labels import code_label
 from node.text.notices import Notice
+from node.text.review import ReviewQuestion
 from protocol.codec import Value
+lazy from node.app.forms.end_times import parse_end
 lazy from node.app.forms.unit_lookup import UnitNames
 
 NO_FIELDS: Final[Mapping[str, Value]] = MappingProxyType({})
@@ -67,46 +73,66 @@ def check_addressees(session: Session, units: Sequence[str]) -> None:
         check_units(node, {"to": [*units]})
 
 
-def warn_of_readers(session: Session, units: Sequence[str], command: str, *, will_ask: bool = False) -> None:
-    """Tell a person that every agency will read a message to `units`. `command` would seal it, given --sealed.
+def warn_before_typing(session: Session, audience: Audience, command: str) -> None:
+    """Tell a person who has not chosen that every agency will read the text that they are about to type."""
+    if audience is Audience.NOT_CHOSEN and can_ask():
+        notify(Notice(_("Every agency will read it."), _advise_sealing(command), is_detail=True))
 
-    With `will_ask`, the question whether to send it follows, and the advice is to answer no.
+
+def _advise_sealing(command: str) -> str:
+    advice = _("For these units only: {command}").format(command=f"\n  hamkor {command} --sealed")
+    return advice.replace(" \n", "\n")
+
+
+def write_message(
+    session: Session,
+    read: Callable[[Audience], Sequence[RecordChange]],
+    audience: Audience,
+    command: str,
+    batch: WriteBatch,
+    units: Sequence[str] = (),
+) -> WriteResult:
+    """Write what `read` returns for an audience. `command` would seal it for `units`, given --sealed.
+
+    Whoever has not chosen gets advice only while they can follow it: at the review, where the answer no leads to
+    sealing, or before the prompt for their passphrase.
     """
-    if not can_ask():
-        return
-    if units:
-        notify(Notice(_("To {units}.").format(units=", ".join(units)), is_detail=True))
-    session.writing.readers_shown = _("Every agency will read it.")
-    if will_ask:
-        advice = _("To seal it for these units only, answer no.")
-    else:
-        advice = _("For these units only: {command}").format(command=f"\n  hamkor {command} --sealed")
-    notify(Notice(session.writing.readers_shown, advice.replace(" \n", "\n"), is_detail=True))
+    shown = batch.shown
+    has_choice = audience is Audience.NOT_CHOSEN and session.is_answering and session.passphrase_fd is None
+    if has_choice and session.open_signer(session.key[0]) is not None:
+        shown.confirms = True
+    if has_choice:
+        shown.advice = _("To seal it for these units only, answer no.") if shown.confirms else _advise_sealing(command)
+    if units and can_ask():
+        shown.counts = [Notice(_("To {units}.").format(units=", ".join(units)), is_detail=True), *shown.counts]
+    shown.names_readers = True
+    shown.question = ReviewQuestion(_("Send it?"), is_yes_usual=True) if shown.confirms else None
+    with suppress(DeclinedError, EOFError):
+        try:
+            with planning(session):
+                return write_changes(session, read(audience), batch)
+        except DeclinedError:
+            if not (has_choice and accepts(session, QuestionKind.OFFER, _("Send it sealed, for these units only?"))):
+                raise
+        shown.confirms, shown.question, shown.advice = None, None, ""
+        with planning(session):
+            return write_changes(session, read(Audience.ADDRESSEES), batch)
+    return declined()
 
 
-def settle_audience(
-    session: Session, audience: Audience, units: Sequence[str], command: str, *, has_text: bool
-) -> Audience | None:
-    """Return who reads a new message to `units`, or None if the person does not want to send it after all.
+def ask_for_end(question: str) -> str:
+    """Ask until a person types a time that has not passed, or nothing. Return it as it is stored."""
+    while text := ask_text(question).strip():
+        end = parse_end(text, wall_ms(), choose)
+        if end is not None and (time_ms(end) or 0) > wall_ms():
+            return end
+        notify(Notice(_("«{text}» is no time in the future.").format(text=text), is_alarm=True))
+    return ""
 
-    Whoever has not chosen is warned. They are also asked, unless a prompt for the text or the passphrase follows, at
-    which they can still stop.
-    """
-    if audience is Audience.ADDRESSEES:
-        return audience
-    may_ask = session.is_answering and session.passphrase_fd is None
-    will_ask = (
-        audience is Audience.NOT_CHOSEN and has_text and may_ask and session.open_signer(session.key[0]) is not None
-    )
-    warn_of_readers(session, units, command, will_ask=will_ask)
-    if not will_ask:
-        return Audience.EVERY_AGENCY
-    with suppress(EOFError):
-        if accepts(session, QuestionKind.CONFIRMATION, _("Send it?"), default=True):
-            return Audience.EVERY_AGENCY
-        if accepts(session, QuestionKind.OFFER, _("Send it sealed, for these units only?")):
-            return Audience.ADDRESSEES
-    return None
+
+def ask_for_code(question: str, field: str, codes: Sequence[str]) -> str:
+    """Ask for one of a field's values. Enter gives the first."""
+    return codes[choose(question, [code_label(field, code) for code in codes])]
 
 
 def check_unchanged(target: Target, seen: str | None) -> None:

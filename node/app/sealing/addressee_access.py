@@ -10,7 +10,7 @@ from ledger.compartments.scope import compartment
 from ledger.records.called import list_meant_officers
 from ledger.search.language.folding import fold
 from node.app.core.input_errors import as_usage_error
-from node.app.core.interaction import QuestionKind, accepts, notify
+from node.app.core.interaction import QuestionKind, accepts, insist, notify
 from node.app.core.session import Session
 from node.app.sealing.parse_readers import build_directory
 from node.app.sealing.share import check_may_share, notify_of_sharing, tell_command, word_sharing_question
@@ -88,9 +88,9 @@ def offer_to_share(session: Session, view: DecryptedView, record: EntryId, names
         hint = translatable("somebody who may share it must first run: {command}", command=tell_command(record, names))
     else:
         if session.is_answering:
-            notify(cannot_read_notice(names))
-            if ask_to_share(session, view, record, audience):
-                return audience
+            question = _describe_sharing(session, view, record, audience)
+            insist(session, QuestionKind.OFFER, cannot_read_notice(names), question)
+            return audience
     raise UsageError("{units} cannot read it, so nothing was written", units=", ".join(names), hint=hint)
 
 
@@ -100,12 +100,19 @@ def define_audience(session: Session, view: DecryptedView, names: Sequence[str])
         return definition(build_directory(view.sealed, node, view.ring.public).resolve(names)[0])
 
 
-def ask_to_share(session: Session, view: DecryptedView, record: EntryId, audience: Definition, no: str = "") -> bool:
-    """Show what an audience would get, and return whether the person agrees. `no` is as in `YesOrNo`."""
+def ask_to_share(session: Session, view: DecryptedView, record: EntryId, audience: Definition) -> bool:
+    """Show what an audience would get, and return whether the person agrees. The action goes on either way."""
+    question = _describe_sharing(session, view, record, audience, _("Go on without sharing"))
+    return accepts(session, QuestionKind.OFFER, question)
+
+
+def _describe_sharing(
+    session: Session, view: DecryptedView, record: EntryId, audience: Definition, no: str = ""
+) -> str:
+    """Show what an audience would get, and return the question. `no` is as in `YesOrNo`."""
     with session.node() as node:
         notify_of_sharing(session, node, view, [record], [audience])
-        question = word_sharing_question(session, node, view, [record], [audience], no)
-    return accepts(session, QuestionKind.OFFER, question)
+        return word_sharing_question(session, node, view, [record], [audience], no)
 
 
 def list_reader_keys(sealed: Sealed, audiences: Iterable[Definition]) -> set[PublicKey]:

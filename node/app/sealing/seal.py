@@ -36,45 +36,65 @@ lazy from node.app.sealing.resolve_readers import clarify_names
 _TYPES_FOR_OTHERS: Final = frozenset({"alert", "evidence", "operation", "rfi", "sop"})  # they need named readers
 
 
+def confirm_sealing(
+    session: Session,
+    type_name: str,
+    records: Sequence[Mapping[str, Value]],
+    *,
+    readers: Readers = None,
+    told: Sequence[Definition] = (),
+) -> bool:
+    """Have the readers of new records confirmed, and return whether their targets are to be watched.
+
+    `told` are the audiences with which the caller will share them. Raises UsageError.
+    """
+    signer = session.key[1]
+    with session.node() as node:
+        send(node, PrepareRequest(key=signer.public, kind="sealed"))  # fails early if the key may not write
+        sealed = fetch_keys(session.home, node, signer.public)
+        for audience, indexes in _group_by_audience(session, node, sealed, type_name, records, readers).items():
+            warn_of_old_nodes(node, sealed, audience, "sealed")
+            confirm_open_list(session, sealed, audience, [never_plain(records[index]) for index in indexes])
+            _confirm_audience(session, sealed, [audience, *told], signer.public, readers)
+        # An update starts no watch: that of its alert may be a silent one, which an ordinary one would give away.
+        is_follow_up = type_name == "alert" and isinstance(readers, Definition)
+        return not is_follow_up and settle_watch(session, node, type_name, records)
+
+
+def _group_by_audience(
+    session: Session,
+    node: Node,
+    sealed: Sealed,
+    type_name: str,
+    records: Sequence[Mapping[str, Value]],
+    readers: Readers,
+) -> dict[Definition, list[int]]:
+    """Return the indexes of the records for each audience."""
+    directory = build_directory(sealed, node, session.key[1].public)
+    readers = clarify_readers(session, node, directory, readers)
+    groups: dict[Definition, list[int]] = {}
+    for index, fields in enumerate(records):
+        groups.setdefault(choose_audience(directory, type_name, fields, readers), []).append(index)
+    return groups
+
+
 def write_sealed(
     session: Session,
     type_name: str,
     records: Sequence[tuple[Mapping[str, Value], Draft]],
     *,
     readers: Readers = None,
-    told: Sequence[Definition] = (),
+    is_watched: bool = False,
 ) -> WriteResult:
-    """Write new records, given as (fields, draft). Each is sealed for `readers`, or else as its handling says.
+    """Write new records, given as (fields, draft), once `confirm_sealing` has returned.
 
-    `told` are the audiences with which the caller will share them, so that they are named among the readers.
-
-    Raises:
-        UsageError: a name is unknown, or the readers were not confirmed. Nothing has been signed then.
+    Each is sealed for `readers`, or else as its handling says.
     """
-    path = session.own_key()
-    assert path is not None, "whoever writes has named a key"
-    signer, _owner = session.signer(path, signs="sealed")
+    signer, _owner = session.signer(session.key[0], signs="sealed")
     with session.node() as node:
-        send(node, PrepareRequest(key=signer.public, kind="sealed"))  # fails early if the key may not write
         sealed = fetch_keys(session.home, node, signer.public)
-        directory = build_directory(sealed, node, signer.public)
-        readers = clarify_readers(session, node, directory, readers)
-        groups: dict[Definition, list[int]] = {}  # the indexes of the records for each audience
-        for index, (fields, _draft) in enumerate(records):
-            audience = choose_audience(directory, type_name, fields, readers)
-            groups.setdefault(audience, []).append(index)
-        addressees: set[str] = set()
-        for audience in groups:
-            warn_of_old_nodes(node, sealed, audience, "sealed")
-            levels = [never_plain(records[index][0]) for index in groups[audience]]
-            confirm_open_list(session, sealed, audience, levels)
-            _confirm_audience(session, sealed, [audience, *told], signer.public, readers)
-            if can_ask():
-                addressees |= _other_places(session, sealed, audience)
-        # An update starts no watch: that of its alert may be a silent one, which an ordinary one would give away.
-        is_follow_up = type_name == "alert" and isinstance(readers, Definition)
-        all_fields = [fields for fields, _draft in records]
-        is_watched = not is_follow_up and settle_watch(session, node, type_name, all_fields)
+        groups = _group_by_audience(session, node, sealed, type_name, [fields for fields, _draft in records], readers)
+        addressees = {place for audience in groups if can_ask() for place in _other_places(session, sealed, audience)}
         written: dict[int, SealedRecord] = {}
         for audience, indexes in groups.items():
             entry_ids = seal(session, node, sealed.open(signer), audience, [records[index][1] for index in indexes])
@@ -195,8 +215,10 @@ def _confirm_audience(
     is_familiar = readers and sealed.has_written(key, space)
     sentence = describe_audiences(sealed, audiences)
     is_shown = sentence == session.writing.readers_shown
-    if not is_shown and (can_ask() or not is_familiar or len(audiences) > 1):
+    is_reviewed = session.is_answering  # the review begins with the readers
+    if not (is_shown or is_reviewed) and (can_ask() or not is_familiar or len(audiences) > 1):
         notify(Notice(sentence, is_detail=True))
+        session.writing.readers_shown = sentence if can_ask() else ""
     are_new = isinstance(readers, list) and readers and not is_familiar and not is_shown
     if session.yes or not are_new:
         return

@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from keys.errors import HamkorError, UsageError, is_kept
-from node.app.core.interaction import QuestionKind, YesOrNo, accepts
+from node.app.core.interaction import QuestionKind, YesOrNo, accepts, planning
 from node.app.core.plain_text_rules import Readers
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
@@ -17,6 +17,7 @@ from node.app.submission.readers import choose_readers
 from node.app.writing.change import PendingTie, RecordChange
 from node.app.writing.path import WriteBatch, preview, write_changes
 from node.app.writing.read import read_record
+from node.app.writing.review import Presentation
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
 lazy from node.app.records.attachments import attach_file
@@ -63,18 +64,18 @@ def submit_form(
     add_implied_answers(session, questions, answers)
     move_plate_words(questions, answers)
     readers = choose_readers(session, answers, readers)
-    record = _offer_readers(session, read_record(session, answers.type, answers.fields(questions), readers=readers))
-    batch = WriteBatch()
-    record.ties, batch.confirms = tuple(ties), False if is_reviewed else None
-    [protected], _notices = preview(session, [record], batch)
-    _check_photos(session, files)
-    protector = batch.protector(session)
-    protector.confirm_readers(
-        answers.type, protector.plan(answers.type, record.fields, record.readers or protected.readers)
-    )
+    record = read_record(session, answers.type, answers.fields(questions), readers=readers)
+    record.ties, batch = tuple(ties), WriteBatch(Presentation(confirms=False if is_reviewed else None))
     batch.before_submit = lambda _node, _drafts, ids: note_record_id(session, answers, ids[-1])
     try:
-        written = write_changes(session, [record], batch)
+        with planning(session):
+            record = _offer_readers(session, record)
+            [protected], _notices = preview(session, [record], batch)
+            _check_photos(session, files)
+            protector = batch.protector(session)
+            protection = protector.plan(answers.type, record.fields, record.readers or protected.readers)
+            protector.confirm_readers(answers.type, protection)
+            written = write_changes(session, [record], batch)
     except BaseException as error:
         if is_kept(error):  # it is signed, and will be sent by itself
             with suppress(OSError, HamkorError):  # on a full disk, this must not hide that the record is signed
@@ -86,8 +87,10 @@ def submit_form(
 
 def submit_record(session: Session, record: RecordChange, files: Sequence[FormFile] = ()) -> SubmittedRecord:
     """Sign a record that a person or a script has given whole, and attach the files."""
-    _check_photos(session, files)
-    return attach_files(session, write_changes(session, [_offer_readers(session, record)]), files)
+    with planning(session):
+        _check_photos(session, files)
+        written = write_changes(session, [_offer_readers(session, record)])
+    return attach_files(session, written, files)
 
 
 def _offer_readers(session: Session, record: RecordChange) -> RecordChange:

@@ -1,62 +1,20 @@
-"""Lists the editions that an agency has imported, and takes one back."""
+"""Takes an edition back."""
 
-from collections import Counter
+from collections.abc import Sequence
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.records.imported import describe_edition
-from node.api.calls.tables import EditionRow
-from node.app.core.interaction import QuestionKind, YesOrNo, accepts, notify
+from node.app.core.interaction import DeclinedError, YesOrNo, can_ask, notify
 from node.app.core.session import Session
+from node.app.tables.importing.edition_list import Edition, to_editions
 from node.app.tables.importing.guards import import_turn
 from node.app.tables.importing.record_facts import RecordReader
 from node.app.tables.importing.undo import UndoPlan
 from node.text.i18n import _
-from node.text.labels import step_label
 from node.text.notices import Notice
-
-
-@dataclass(frozen=True, slots=True)
-class Edition:
-    """One import, or one change to many records.
-
-    `file` is "" for the latter, or if all its records are marked and the reader has given no purpose.
-    """
-
-    id: str
-    time_ms: int
-    author: str
-    file: str
-    new: int
-    corrected: int
-    retracted: int
-    restored: int
-    undone: int  # its steps that were taken back; fewer than all if that was interrupted, or somebody built on them
-    has_later: bool  # its register has a later edition, of which nothing was taken back
-    changed: int = 0  # the steps of a change to many records
-    step: str = ""  # their type
-
-    @property
-    def title(self) -> str:
-        return self.file or (f"{_('many records at once')}: {step_label(self.step)}" if self.changed else _("marked"))
-
-    @property
-    def is_undone(self) -> bool:
-        return self.undone >= max(1, self.new + self.corrected + self.retracted + self.restored + self.changed)
-
-    def describe_counts(self) -> str:
-        if self.is_undone:
-            return _("taken back")
-        counts = {
-            _("new: {count}"): self.new,
-            _("corrected: {count}"): self.corrected,
-            _("retracted: {count}"): self.retracted,
-            _("restored: {count}"): self.restored,
-            _("changed: {count}"): self.changed,
-            _("taken back: {count}"): self.undone,
-        }
-        return ", ".join(text.format(count=count) for text, count in counts.items() if count)
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,6 +24,8 @@ class UndoneEdition:
     reverted: int
     restored: int
     withdrawn: int = 0  # proposals
+    proposed: int = 0  # the records for which the values before an accepted proposal are proposed
+    kept: Sequence[str] = ()  # the ids of the records that are not taken back, or not wholly
 
     def describe(self, *, is_dry_run: bool = False) -> str:
         text = _("{count} records from {file} were retracted")
@@ -78,27 +38,11 @@ class UndoneEdition:
             _("corrections taken back: {count}"): self.reverted,
             _("restored: {count}"): self.restored,
             _("proposals withdrawn: {count}"): self.withdrawn,
+            _("old values proposed: {count}"): self.proposed,
+            _("not taken back: {count}"): len(self.kept),
         }
         counts = (words.format(count=count) for words, count in others.items() if count)
         return "; ".join([text.format(count=self.retracted, file=self.file), *counts])
-
-
-def list_editions(session: Session) -> list[Edition]:
-    """Return the editions of the officer's agency that the officer can read, the latest first."""
-    return _to_editions(RecordReader(session).list_editions(session.purpose()))
-
-
-def _to_editions(rows: list[EditionRow]) -> list[Edition]:
-    editions, later_registers = [], set[int]()
-    for row in reversed(rows):
-        counts = Counter(row["counts"])
-        has_later = not later_registers.isdisjoint(row["registers"])
-        head = row["edition"], row["time_ms"], row["author"], row["file"]
-        numbers = counts["new"], counts["corrected"], counts["gone"], counts["restored"], counts["undone"]
-        editions.append(Edition(*head, *numbers, has_later, counts["changed"], row["step"]))
-        if not counts["undone"]:
-            later_registers.update(row["registers"])
-    return editions
 
 
 def undo_edition(session: Session, name: str, *, is_dry_run: bool = False) -> UndoneEdition | None:
@@ -108,12 +52,49 @@ def undo_edition(session: Session, name: str, *, is_dry_run: bool = False) -> Un
     """
     if not name:  # which some editions have as their file
         raise UsageError("{field}: this field is required", field="--undo")
+    with import_turn(session, is_needed=not (can_ask() or is_dry_run)):  # a person takes it only to sign
+        found = _find_undo(session, name)
+        while found is not None and not is_dry_run:
+            text = (
+                _("Take back the import of {file}?").format(file=found.file)
+                if found.file
+                else _("Take these changes back?")
+            )
+            reviewed = found.plan.to_large_plan(YesOrNo(text, _("Take it back")))
+            try:
+                reviewed.review()
+            except DeclinedError:
+                notify(Notice(_("nothing was signed")))
+                return None
+            with import_turn(session, is_needed=can_ask()):
+                agreed_steps, found = found.plan.steps, _find_undo(session, name) if can_ask() else found
+                if found is not None and found.plan.steps == agreed_steps:
+                    reviewed.sign()
+                    break
+            notify(Notice(_("The records have changed meanwhile. This is the plan now:"), is_alarm=True))
+    if found is None:
+        return None
+    plan = found.plan
+    if is_dry_run:
+        for notice in plan.list_counts(with_records=True):
+            notify(notice)
+    counts = len(plan.retracted), len(plan.reverted), len(plan.restored), len(plan.withdrawn), len(plan.proposed)
+    return UndoneEdition(found.file, *counts, [record.hex() for record in plan.kept])
+
+
+class _Undo(NamedTuple):
+    plan: UndoPlan
+    file: str  # "" for a change to many records
+
+
+def _find_undo(session: Session, name: str) -> _Undo | None:
+    """Plan an undo from what the ledger has now. If there is nothing to take back, say so."""
     reader = RecordReader(session)
     rows = reader.list_editions(session.purpose())
     shown_files = {row["edition"]: row["file"] for row in rows}  # as the officer's own list has them
     if not any(name in (row["edition"], row["file"]) for row in rows):  # its records may be marked
         rows = reader.list_editions(reader.purpose)
-    editions, registers = _to_editions(rows), {row["edition"]: {*row["registers"]} for row in rows}
+    editions, registers = to_editions(rows), {row["edition"]: {*row["registers"]} for row in rows}
     kept: list[Notice] = []
     for edition in (one for one in editions if name in (one.id, one.file)):
         if plan := _plan(session, reader, edition):
@@ -129,17 +110,7 @@ def undo_edition(session: Session, name: str, *, is_dry_run: bool = False) -> Un
             hint = translatable("take that back first: hamkor import --undo {id}", id=later.id)
             file = shown_files.get(later.id) or later.id
             raise UsageError("{file} is a later edition of the same register", hint=hint, file=file)
-    plan.show()
-    file = "" if edition.changed else edition.file or name
-    text = _("Take back the import of {file}?").format(file=file) if file else _("Take these changes back?")
-    question = YesOrNo(text, _("Take it back"))
-    if not is_dry_run:
-        if not accepts(session, QuestionKind.CONFIRMATION, question):
-            notify(Notice(_("nothing was signed")))
-            return None
-        with import_turn(session):
-            plan.sign()
-    return UndoneEdition(file, len(plan.retracted), len(plan.reverted), len(plan.restored), len(plan.withdrawn))
+    return _Undo(plan, "" if edition.changed else edition.file or name)
 
 
 def _plan(session: Session, reader: RecordReader, edition: Edition) -> UndoPlan:

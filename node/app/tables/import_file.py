@@ -45,7 +45,7 @@ from node.app.tables.importing.planned_rows import describe_row
 from node.app.tables.importing.preview import ImportPreview
 from node.app.tables.importing.preview_text import guess_notice
 from node.app.tables.importing.read_rows import RowSource
-from node.app.tables.importing.signing import carry_out
+from node.app.tables.importing.signing import rehearse_import
 from node.app.tables.importing.unknown_columns import ask_about_unknown_columns
 from node.app.tables.importing.wanted_import import (
     complete_address,
@@ -98,7 +98,7 @@ def preview_import(
         preview = planned.preview
         if compares and preview.type != "alert":
             with prompting(unattended := Unattended()):
-                carry_out(session, planned.plan)
+                rehearse_import(session, planned.plan)
             wanted = (alarm for alarm in unattended.alarms if "wanted" in alarm.kind)
             preview = replace(preview, wanted=tuple(wanted))
         telling_columns = describe_telling_columns(source.table) if source.table else ()

@@ -34,7 +34,7 @@ from node.app.tables.importing.preview_text import (
 )
 from node.app.tables.importing.read_rows import ReadRows, RowSource
 from node.app.tables.importing.refused_rows import save_refused_rows, was_to_be_sealed
-from node.app.tables.importing.signing import carry_out
+from node.app.tables.importing.signing import carry_out, rehearse_import, review_import
 from node.app.tables.importing.updated_alerts import (
     describe_extended_alerts,
     describe_restored_records,
@@ -127,11 +127,17 @@ def sign_plan(session: Session, planned: Planned, *, are_reasons_shown: bool = F
     options = planned.plan.options
     while options.shown_plan in (None, planned.preview.fingerprint):
         _settle(session, planned)
-        with import_turn(session, is_needed=can_ask() and not options.dry_run):  # a script has had it from the start
-            if options.dry_run or not planned.has_changed():
-                _save_refused(session, planned.plan)
-                carry_out(session, planned.plan)
-                return _describe_result(planned.plan, planned.preview, are_reasons_shown=are_reasons_shown)
+        if options.dry_run:
+            _save_refused(session, planned.plan)
+            rehearse_import(session, planned.plan)
+            return _describe_result(planned.plan, planned.preview, (), are_reasons_shown=are_reasons_shown)
+        reviewed = review_import(session, planned.plan)
+        with import_turn(session, is_needed=can_ask()):  # a script has had it from the start
+            if not planned.has_changed():
+                plan = planned.plan
+                _save_refused(session, plan)
+                carry_out(session, plan, reviewed)
+                return _describe_result(plan, planned.preview, reviewed.shortfalls, are_reasons_shown=are_reasons_shown)
         if options.shown_plan is None:
             notify(Notice(_("The records have changed meanwhile. This is the plan now:"), is_alarm=True))
             _show_again(session, planned.preview)
@@ -171,7 +177,10 @@ def _save_refused(session: Session, plan: ImportPlan) -> None:
         save_refused_rows(plan.options.refused, plan.table, plan.refused_rows, is_secret=is_secret)
 
 
-def _describe_result(plan: ImportPlan, preview: ImportPreview, *, are_reasons_shown: bool) -> ImportResult:
+def _describe_result(
+    plan: ImportPlan, preview: ImportPreview, shortfalls: Sequence[Notice], *, are_reasons_shown: bool
+) -> ImportResult:
+    shortfalls = [*shortfalls, *plan.describe_unwanted()]
     counts, is_dry_run = plan.counts(), plan.options.dry_run
     notices = with_rest(map(describe_row, plan.set_aside[:_NOTICES_MAX]), len(plan.set_aside))
     notices += _advise_on_undecided(plan)
@@ -180,6 +189,7 @@ def _describe_result(plan: ImportPlan, preview: ImportPreview, *, are_reasons_sh
     notices += describe_updated_alerts(plan.updates_of_gone, plan.updates_of_changed)
     notices += describe_extended_alerts(plan.extended_alerts)
     notices += describe_restored_records(plan.restored_by_officers)
+    notices += [*plan.kept_for_work, *shortfalls]
     notices += [total_notice(row.line) for row in preview.left_out if row.kind == "total"][-1:]
     signs = counts.new or counts.corrected or counts.gone or counts.restored or plan.bookkeeping
     is_undecided = (counts.kept and not plan.keeps_on_purpose) or plan.missing_count
@@ -191,7 +201,7 @@ def _describe_result(plan: ImportPlan, preview: ImportPreview, *, are_reasons_sh
         set_aside=(*plan.set_aside, *(() if plan.corrected else preview.changes)),
         corrections=preview.changes if plan.corrected else (),
         gone=preview.gone,
-        is_unsettled=bool(counts.refused or counts.changed or is_undecided),
+        is_unsettled=bool(counts.refused or counts.changed or is_undecided or shortfalls),
         register=plan.register.name,
         edition=plan.rows.edition if signs and not is_dry_run else "",
         left_out_columns=preview.left_out_columns,

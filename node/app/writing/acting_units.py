@@ -39,7 +39,7 @@ def offer_further_readers(
 ) -> RecordChange:
     """Warn that an audience cannot read a sealed change, and return it with them if the person agrees to share it."""
     readers = protector.planner.name(audience)
-    if not session.is_answering or change.position or change.is_imported:
+    if not session.is_answering or change.position:
         notify_once(session, [replace(warning, advice=_advise(change, readers))])  # once for all rows of a file
         return change
     notify(warning)
@@ -77,7 +77,7 @@ def _is_sharing_agreed(
         notify(notice_of(error))
         return False
     if target is not None and target.mine is not None:
-        return ask_to_share(session, target.mine, target.record, audience, _("Go on without sharing"))
+        return ask_to_share(session, target.mine, target.record, audience)
     notify(Notice(protector.planner.describe([audience]), is_detail=True))
     question = _("Share the record that you are writing with {readers}?").format(readers=readers)
     yes = _("Share with {readers}").format(readers=readers)

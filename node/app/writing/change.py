@@ -36,6 +36,15 @@ class AgreedSharing(NamedTuple):
     audiences: "Sequence[Definition]"
 
 
+class CommandNames(NamedTuple):
+    """What a command itself names for a change. The gate cannot learn that from the change."""
+
+    targets: Sequence[str] | None = None  # that may end; None if the command names the record by its id
+    readers: Sequence[str] = ()  # as with --to
+    is_selected_by_sealed: bool = False  # a query matches the record only through something sealed
+    takes_back: bool = False  # it brings back what the record has said before
+
+
 @dataclass(slots=True)
 class RecordChange:
     """A new record, or a step on `target`. What is checked and shown are `fields`, and `draft` is their encoding."""
@@ -53,10 +62,13 @@ class RecordChange:
     # The parts of the mark that the request names (`node/app/core/named_marks.py`). None: those that it sets.
     named_mark_parts: Collection[str] | None = None
     earlier: "Sequence[RecordChange]" = ()  # steps that protect the record, and so are signed before this one
+    later: "Sequence[RecordChange]" = ()  # steps that complete it, and are signed after it
+    ends: Sequence[Target] = ()  # the alerts that it cancels or replaces, if the action has loaded them
+    names: CommandNames = CommandNames()  # noqa: RUF009 (it is immutable)
     kept_ids: Collection[str] = ()  # that it takes over from an earlier plain record, so that they are no secret
     typed: Mapping[str, Value] = field(default_factory=dict)  # the fields before their words were read
-    position: str = ""  # in a file of many
-    is_imported: bool = False  # it repeats another register, which may be old and imperfect
+    position: str = ""  # among the many of one command. It gets no offer and no advice of its own
+    is_imported: bool = False  # it repeats a row, which the next edition must find as it is written
     # For each tag and link that the step names: the agencies that assert it before and after. Empty if not known.
     members: Mapping[str, tuple[set[str], set[str]]] = field(default_factory=dict)
 
@@ -85,14 +97,18 @@ class RecordChange:
         return self.target.mine is not None or bool(self.readers)
 
     @property
-    def is_among_many(self) -> bool:
-        """Whether it is a row of an import or a file, or one of many records that a command changes."""
-        return self.is_imported or bool(self.position)
+    def is_retraction(self) -> bool:
+        return self.step == "retract" and "undo" not in self.fields
 
     @property
-    def is_restored(self) -> bool:
-        """Whether its record was read as retracted, and has been restored since: an import corrects no other such."""
-        return self.is_imported and self.target is not None and self.target.cause == "retracted"
+    def is_conclusion(self) -> bool:
+        """Whether it closes a case, or proposes that."""
+        return (
+            self.type == "case"
+            and bool(self.step)
+            and self.assigned.get("status") == "closed"
+            and self.alters("status")
+        )
 
     def alters(self, *names: str) -> bool:
         """Return whether one of these fields gets another value. A rule looks only at what a change introduces."""

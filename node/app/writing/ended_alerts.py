@@ -6,15 +6,18 @@ That is needed for the chains of earlier releases, which wrote no step `end`.
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 
-from keys.errors import HamkorError, UsageError
+from keys.errors import BusyError, HamkorError, IndexBehindError, StorageError, UsageError
 from keys.translatable import translatable
 from node.api.calls.erasures import ReturningAlertRow
 from node.api.calls.members import WhoRequest
+from node.api.calls.states import StatesRequest
 from node.api.request import send
+from node.api.row_state import list_update_ids
 from node.app.core.session import Session
 from node.app.writing.change import RecordChange
 from node.app.writing.read import read_step
 from node.app.writing.target import Target, target_of
+lazy from node.app.reading.reader import open_reading
 
 
 def plan_ends(session: Session, returning: Iterable[ReturningAlertRow]) -> list[tuple[Target, str]]:
@@ -49,3 +52,27 @@ def may_end(session: Session, alert: Target) -> bool:
     if owner.agency == alert.agency or not alert.is_unattended:
         return owner.agency == alert.agency
     return any("coordinator" in chain[0]["roles"] for chain in send(session, WhoRequest(name=owner.public.hex())))
+
+
+def find_latest_update(session: Session, alert: Target) -> Target | None:
+    """Return the last update of a replaced alert that the officer can read. This logs no reading of a marked one."""
+    latest, passed = alert, set[str]()
+    while latest.end_cause:
+        successor_id = _find_update_id(session, latest)
+        if not successor_id or successor_id in passed:
+            break
+        passed.add(successor_id)
+        try:
+            latest = target_of(session, successor_id, "alert")
+        except BusyError, IndexBehindError, StorageError:
+            raise
+        except HamkorError:  # it was erased, or this officer cannot read it
+            break
+    return None if latest is alert else latest
+
+
+def _find_update_id(session: Session, alert: Target) -> str:
+    session.signer(session.key[0])  # signing needs the key anyway, and a locked one would miss a sealed update
+    with open_reading(session) as node:
+        rows = send(node, StatesRequest(records=[alert.record]))["rows"]
+    return next((update_id for row in rows for update_id in list_update_ids(row)), "")

@@ -1,12 +1,11 @@
-"""Offers to do to a seizure's exhibits what is done to the seizure: to share them, or to give them its new mark."""
+"""Offers to share a seizure's exhibits, or a case's records, when that is shared."""
 
 from collections.abc import Sequence
 from shlex import quote
 
-from ledger.records.handling import handling_level, is_weaker, with_mark
 from node.api.calls.search import SearchMatch
 from node.app.case_contents.exhibits import find_own_exhibits
-from node.app.core.interaction import QuestionKind, YesOrNo, accepts, notify, protects
+from node.app.core.interaction import QuestionKind, YesOrNo, accepts, notify
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.reading.sealed import decrypt_threads
@@ -21,10 +20,7 @@ from node.app.sealing.share import (
     share_if_confirmed,
 )
 from node.app.writing.case_sharing import offer_case_records
-from node.app.writing.change import RecordChange
-from node.app.writing.read import read_correction
 from node.app.writing.takeover import read_all_for_writing
-from node.app.writing.target import Target, target_of
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.prompter import id_and_name
@@ -77,28 +73,6 @@ def _offer_sharing(
         session, QuestionKind.OFFER, YesOrNo(question, _("With the exhibits"), _("Only the seizure"))
     )
     return records if is_agreed else []
-
-
-def offer_to_mark_exhibits(session: Session, correction: RecordChange, seizure: Target) -> list[RecordChange]:
-    """Return the corrections that give a seizure's new mark to its exhibits, unless somebody declines them."""
-    mark = handling_level(correction.after.get("handling"))
-    exhibits = [row for row in find_exhibits_for_writing(session, [seizure.record]) if is_weaker(row["marked"], mark)]
-    if not exhibits:
-        return []
-    heading = _("These exhibits of the seizure are not marked {mark}:").format(mark=mark)
-    notify(_list_exhibits(session, heading, exhibits, ""))
-    if others := sorted({row["author"]["agency"] for row in exhibits} - {session.key[1].agency}):
-        notify(Notice(_("For the exhibits of {agencies}, this is only a proposal.").format(agencies=", ".join(others))))
-    question = _("Mark the exhibits ({count}) {mark} too?").format(count=len(exhibits), mark=mark)
-    if not protects(
-        session, QuestionKind.WEAKER_MARK, YesOrNo(question, _("With the exhibits"), _("Only the seizure"))
-    ):
-        return []
-    targets = [target_of(session, row["id"], content=True) for row in exhibits]
-    return [
-        read_correction(session, target, {"handling": with_mark(target.values.get("handling"), mark)})
-        for target in targets
-    ]
 
 
 def find_exhibits_for_writing(session: Session, seizures: Sequence[EntryId]) -> list[SearchMatch]:

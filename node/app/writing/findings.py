@@ -27,8 +27,7 @@ class RuleFinding:
 
     def of(self, change: RecordChange) -> "RuleFinding":
         """Return the finding with the place of its change in a file. Among many rows, only a risk is a question."""
-        if not change.is_among_many:
+        if not change.position:
             return self
-        place = change.position or str(change.after.get("import_key", ""))
-        notice = replace(self.notice, text=f"{place}: {self.notice.text}" if place else self.notice.text)
+        notice = replace(self.notice, text=f"{change.position}: {self.notice.text}")
         return replace(self, notice=notice, kind=self.kind if self.kind in RISKS else None)

@@ -2,7 +2,6 @@
 
 from collections.abc import Iterator, Sequence
 from shlex import quote
-from typing import Final
 
 from keys.errors import HamkorError
 from ledger.records.field_values import names
@@ -12,12 +11,11 @@ from node.app.reading.discreet_search import open_search_for_writing
 from node.app.subjects.identity import Likeness, Subject, is_same_name, mentions_in
 from node.app.subjects.person_groups import OtherName, load_groups
 from node.app.writing.change import RecordChange
+from node.app.writing.gate.kept_targets import TARGETS_MAX
 from node.app.writing.protection import Protector
 from node.app.writing.read import with_assigned
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
-
-_TARGETS_MAX: Final = 200  # the schema's limit
 
 
 def offer_other_names(session: Session, alert: RecordChange) -> RecordChange:
@@ -34,7 +32,7 @@ def offer_other_names(session: Session, alert: RecordChange) -> RecordChange:
         notify(Notice(text, kind="other_name", records=(name.member.record["id"],)))
         question = _("Add «{name}» to the targets?").format(name=name.subject.text)
         question = YesOrNo(question, _("Add this name"), _("Go on without it"))
-        if len(targets) + len(accepted) < _TARGETS_MAX and accepts(session, QuestionKind.OFFER, question):
+        if len(targets) + len(accepted) < TARGETS_MAX and accepts(session, QuestionKind.OFFER, question):
             accepted.append(name.subject.text)
         else:
             advice = _("That name is not a target. To make it one: {option}")

@@ -15,7 +15,7 @@ from ledger.records.handling import handling_level, is_weaker, list_stated_parts
 from ledger.search.language.ids_in_text import ID_DIGITS, find_ids
 from node.api.request import as_value
 from node.api.source_ids import list_linked_ids, list_source_ids
-from node.app.core.interaction import QuestionKind, YesOrNo, confirmed, notify
+from node.app.core.interaction import QuestionKind, YesOrNo, confirmed, is_planning, notify
 from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.session import Session
 from node.app.writing.change import RecordChange
@@ -199,15 +199,17 @@ class Protector:
         """
         state, sentence = self._session.writing, self.describe_readers(type_name, protection)
         if protection.is_sealed and sentence != state.readers_shown:
-            notify(Notice(sentence, is_detail=True))
+            if not is_planning():  # otherwise the review begins with the readers
+                notify(Notice(sentence, is_detail=True))
             if not confirmed(yes=self._session.yes):
                 raise UsageError("nothing was signed")
-        state.readers_shown = sentence
+        if not (is_planning() and protection.is_sealed):
+            state.readers_shown = sentence
 
     def _refuse_sealed_ids(self, change: RecordChange) -> None:
         """Raise UsageError if a plain change brings in the id of a sealed record, which would show everybody a tie."""
         for word in dict.fromkeys(find_ids(dict(change.fields))):
-            if change.is_among_many and not word.islower() and len(word) < ID_DIGITS:
+            if change.position and not word.islower() and len(word) < ID_DIGITS:
                 continue  # a register has a phone or a number such as AA1234567 in every row
             prefix = word.lower()
             sealed_id = self.finder.find_sealed(prefix)

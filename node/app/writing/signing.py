@@ -1,6 +1,6 @@
-"""Signs changes, unencrypted or sealed for their readers. Only `path.write_changes` calls this."""
+"""Signs changes, unencrypted or sealed for their readers. Only `path.py` calls this."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
@@ -18,10 +18,11 @@ from protocol.body import CORRECTING_STEPS
 from protocol.entry import EntryId
 lazy from node.app.hits.auto_watch import warn_of_unwatched
 lazy from node.app.hits.keeping import follow_changed_records
-lazy from node.app.sealing.seal import write_sealed
+lazy from node.app.sealing.seal import confirm_sealing, write_sealed
 lazy from node.app.sealing.sealed_writing import seal
 lazy from node.app.sealing.share import share_as_agreed
 lazy from node.app.writing.case_ties import read_pending_ties
+lazy from node.client.sealed_threads import refetch_threads
 
 if TYPE_CHECKING:
     from node.client.writing import BeforeSubmit
@@ -32,23 +33,44 @@ _CHANGING_STEPS: Final = (*CORRECTING_STEPS, "retract")  # steps after which a r
 _WARNED_KEY: Final = "warned of erasure"  # in the officer's "seen" file
 
 
-def sign_changes(
-    session: Session, changes: Sequence[RecordChange], before_submit: "BeforeSubmit | None" = None
-) -> WriteResult:
-    """Sign changes, and return their ids in the same order. The sealed ones go first, since readers can be refused."""
+def settle_sealing(session: Session, changes: Sequence[RecordChange]) -> frozenset[object]:
+    """Put the questions about what is newly sealed, and return the groups whose targets are to be watched."""
     is_plain = not any(change.is_sealed for change in changes)
     if is_plain and session.hit not in ("", "auto") and any(not change.step for change in changes):
         raise UsageError(
             "every agency can already search unencrypted records", hint=translatable("--hit and --silent require --to")
         )
+    groups: dict[object, list[RecordChange]] = {}
+    for change in changes:
+        if change.is_sealed and (change.target is None or change.target.mine is None):
+            groups.setdefault(_group_of(change), []).append(change)
+    return frozenset(key for key, group in groups.items() if _confirm_group(session, group))
+
+
+def _confirm_group(session: Session, changes: Sequence[RecordChange]) -> bool:
+    first, records = changes[0], [change.assigned for change in changes]
+    return confirm_sealing(session, first.step or first.type, records, readers=first.readers, told=first.told)
+
+
+def sign_changes(
+    session: Session,
+    changes: Sequence[RecordChange],
+    before_submit: "BeforeSubmit | None" = None,
+    *,
+    watched: Container[object] = (),
+) -> WriteResult:
+    """Sign changes, and return their ids in the same order. The sealed ones go first, since readers can be refused.
+
+    `watched` is from `settle_sealing`.
+    """
     groups: dict[tuple[object, ...], list[int]] = {}  # the indexes of the changes that are signed together
     for index, change in enumerate(changes):
         groups.setdefault(_group_of(change), []).append(index)
     written, ids = WriteResult(), dict[int, EntryId]()
     session.writing.before_submit = before_submit
     try:
-        for indexes in sorted(groups.values(), key=lambda indexes: not changes[indexes[0]].is_sealed):
-            result = _sign_group(session, [changes[index] for index in indexes])
+        for key, indexes in sorted(groups.items(), key=lambda group: not changes[group[1][0]].is_sealed):
+            result = _sign_group(session, [changes[index] for index in indexes], is_watched=key in watched)
             ids.update(zip(indexes, result.ids, strict=True))
             written += result
     finally:
@@ -87,18 +109,18 @@ def _group_of(change: RecordChange) -> tuple[object, ...]:
     return change.step, change.type, repr(change.readers), change.told
 
 
-def _sign_group(session: Session, changes: Sequence[RecordChange]) -> WriteResult:
+def _sign_group(session: Session, changes: Sequence[RecordChange], *, is_watched: bool) -> WriteResult:
     first = changes[0]
     if not first.is_sealed:
         return _sign_plain(session, changes)
     if first.target is not None and first.target.mine is not None:
         written = _sign_on_sealed_records(session, changes)
-        for change in changes:
-            if change.told and change.target is not None:
-                written = written.with_notices(*_share(session, [change.target.record], change.told))
+        for told in dict.fromkeys(change.told for change in changes if change.told):
+            shared = [change.target.record for change in changes if change.target and change.told == told]
+            written = written.with_notices(*_share(session, [*dict.fromkeys(shared)], told))
         return written
     records = [(change.assigned, change.draft) for change in changes]
-    written = write_sealed(session, first.step or first.type, records, readers=first.readers, told=first.told)
+    written = write_sealed(session, first.step or first.type, records, readers=first.readers, is_watched=is_watched)
     notices = _share(session, written.ids, first.told) if first.told else ()
     return written.with_notices(*(notice for notice in notices if notice.is_alarm))  # its readers have been named
 
@@ -119,9 +141,9 @@ def _share(session: Session, records: Sequence[EntryId], audiences: "Sequence[De
 
 
 def _sign_plain(session: Session, changes: Sequence[RecordChange]) -> WriteResult:
-    first, drafts = changes[0], [change.draft for change in changes]
+    drafts = [change.draft for change in changes]
     with _erasure_warning(session, changes):
-        return WriteResult(tuple(session.write(drafts[0][0], drafts, show_progress=not first.is_imported)))
+        return WriteResult(tuple(session.write(drafts[0][0], drafts, show_progress=not changes[0].is_imported)))
 
 
 def _sign_on_sealed_records(session: Session, changes: Sequence[RecordChange]) -> WriteResult:
@@ -135,14 +157,19 @@ def _sign_on_sealed_records(session: Session, changes: Sequence[RecordChange]) -
         if change.target is not None and change.target.agency == session.key[1].agency  # another agency only proposes
     ]
     with session.node() as node:
-        ids = seal(session, node, target.mine, target.readers, [change.draft for change in changes])
+        view = target.mine
+        if session.writing.signed.ids:  # an earlier part of the plan may have made the key that this one needs
+            view = refetch_threads(
+                session.home, node, view, [change.target.record for change in changes if change.target]
+            )
+        ids = seal(session, node, view, target.readers, [change.draft for change in changes])
         if not changed_records:
             return WriteResult(tuple(ids))
         related_alerts = target.mine.opened.records.related_alerts  # they may be in force again
         records = dict.fromkeys(related for record in changed_records for related in related_alerts(record))
         notices = follow_changed_records(session, node, [*records])
     first = changes[0]
-    if not notices and first.assigned and not first.is_imported:  # only a record with a watch is followed
+    if not notices and first.assigned and not first.position:  # only a record with a watch is followed
         notices = warn_of_unwatched(session, first.type, first.before, first.after)
     return WriteResult(tuple(ids)).with_notices(*notices)
 

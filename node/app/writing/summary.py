@@ -1,16 +1,13 @@
-"""Shows a person what will be signed, with the typed words beside each value that was read from them.
+"""Lists for the review what will be signed, with the typed words beside each value that was read from them.
 
 Wording has no end, so no reader is always right. The schema says which fields are read, and the officer is their last
 guard.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from typing import Final, NamedTuple
 
 from ledger.records.qualifiers import with_qualifiers
-from node.app.core.interaction import OtherAnswerError, QuestionKind, YesOrNo, accepts, notify
-from node.app.core.session import Session
-from node.app.writing.added_forms import add_form, list_formless_drugs
 from node.app.writing.change import RecordChange
 from node.text.formatting import shorten_ids
 from node.text.i18n import _
@@ -23,12 +20,10 @@ from node.text.labels import (
     relation_label,
     value_text,
 )
-from node.text.notices import Notice
 from protocol.codec import Value
 from protocol.field_meanings import declared_kind
 from protocol.schema import Schema, resolve, step_schemas, type_names, type_schema
 
-SUMMARY: Final = "summary"  # the kind of its notices
 _READ_DEFINITIONS: Final = ("time", "date", "amount", "decimal", "region")
 
 
@@ -44,29 +39,6 @@ class SignedValue(NamedTuple):
 
 def with_words(value: str, words: str) -> str:
     return f"{value}  ← «{words}»" if words not in ("", value) else value
-
-
-def confirm_summary(
-    session: Session, changes: Sequence[RecordChange], *, is_forced: bool = False
-) -> list[RecordChange] | None:
-    """Return the changes that a person agrees to sign, with any forms of drugs that they add; None if they decline.
-
-    They are asked only if a value was read from words, or `is_forced`.
-    """
-    typed_changes = [change for change in changes if not (change.is_imported or change.position)]
-    rows = [*dict.fromkeys(row for change in typed_changes for row in summarize(change, session.writing.typed_words))]
-    if not (is_forced or any(row.words for row in rows)):
-        return [*changes]
-    for row in rows:
-        notify(Notice(row.text, kind=SUMMARY))
-    formless = next(filter(list_formless_drugs, typed_changes), None)
-    other = _("Add the form of a drug") if formless else ""
-    try:
-        question = YesOrNo(_("Is this right?"), _("Sign it as shown"), other=other)
-        return [*changes] if accepts(session, QuestionKind.CONFIRMATION, question, default=True) else None
-    except OtherAnswerError:
-        changes = [add_form(change) if change is formless else change for change in changes]
-    return confirm_summary(session, changes, is_forced=True)
 
 
 def summarize(change: RecordChange, form_words: Mapping[str, str]) -> Iterator[SignedValue]:

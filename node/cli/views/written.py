@@ -27,7 +27,7 @@ def print_written(session: TerminalSession, written: WriteResult, outcome: Mappi
         print_ids(session, written)
     print_notices(written.notices)
     print_delivery(session, written)
-    return 1 if written.is_declined else 0
+    return 1 if written.is_declined or written.falls_short else 0
 
 
 def print_ids(session: TerminalSession, written: WriteResult) -> None:

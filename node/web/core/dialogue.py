@@ -3,17 +3,21 @@
 At a question that has no answer yet, the action stops and the page shows buttons. The browser then sends the form again
 with the answer, and the action runs from its start, so nothing waits between two requests. An answer counts only for
 the exact text that was shown: if the readers of a sealed record change meanwhile, the officer is asked again.
+
+The questions of a plan are all in one dialog, its review. Until that is signed, each offer has its usual answer or the
+one that is ticked. Ticking another runs the action again, so that the review always shows what would be signed.
 """
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from dataclasses import replace
+from typing import NamedTuple
 
 from node.app.core.interaction import OtherAnswerError, Unranked, YesOrNo
 from node.app.submission.table_questions import key_of_question
-from node.app.writing.summary import SUMMARY
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.prompter import Prompter
+from node.text.review import Review, ReviewQuestion
 
 
 class UnansweredError(Exception):
@@ -44,6 +48,38 @@ class UnansweredError(Exception):
         self.initial = initial
 
 
+class OpenOffer(NamedTuple):
+    """A question on which a plan depends, and the answer with which it was made."""
+
+    field: str  # of the form, which has "1" for yes
+    question: str
+    yes: str
+    no: str
+    is_accepted: bool
+
+
+class UnreviewedError(UnansweredError):
+    """Stops an action at its review. `ticks` has the risks that need a tick, by their tokens."""
+
+    def __init__(self, review: Review, notices: Sequence[Notice], offers: Sequence[OpenOffer]) -> None:
+        last = review.questions[-1] if review.confirmation or len(review.risks) == 1 else None
+        question = last.text if last else YesOrNo(_("Is this right?"), _("Sign it as shown"))
+        self.review, self.notices, self.offers = review, notices, offers
+        self.last_warning = last.warning if last else None  # its question is the dialog's own
+        self.ticks = {_name_risk(risk): risk for risk in review.risks if risk is not last}
+        self.ticked: Container[str] = ()
+        lines = [notice.text for notice in (*review.list_lines(), *notices)]
+        lines += (risk.warning.text for risk in review.risks if risk.warning)
+        token = f"{key_of_question(question, [repr(offer) for offer in offers], lines)}.0"
+        is_usual = last is None or last.is_yes_usual
+        label = question.yes if isinstance(question, YesOrNo) else _("Sign it as shown")
+        super().__init__(question, {token: label}, lines, 0 if is_usual and not self.ticks else None)
+
+
+def _name_risk(risk: ReviewQuestion) -> str:
+    return f"{key_of_question(risk.text, (), [risk.warning.text if risk.warning else ''])}.0"
+
+
 class PagePrompter(Prompter):
     """The officer in front of the page, who has no command line. Only a `Dialogue` can ask them anything."""
 
@@ -64,6 +100,7 @@ class Dialogue(PagePrompter):
         self._texts = dict(texts or {})
         self._text_questions = 0
         self._notices: list[Notice] = []
+        self._offers: list[OpenOffer] = []
         self.table_answers: Mapping[str, int] = {}  # that were given on the screen, by `key_of_question`
         self.confirmed_notices: list[Notice] = []  # those that stood above the summary, as details of the outcome
 
@@ -110,6 +147,38 @@ class Dialogue(PagePrompter):
             raise OtherAnswerError
         return index == 0
 
+    def offer(self, question: str, *, default: bool) -> bool:
+        assert isinstance(question, YesOrNo), "both answers of an offer have a label"
+        field = f":offer.{key_of_question(question, ())}"
+        is_accepted = self._texts[field] == "1" if field in self._texts else default
+        self._offers.append(OpenOffer(field, question, question.yes, question.no, is_accepted))
+        return is_accepted
+
+    def has_open_offers(self) -> bool:
+        return bool(self._offers)
+
+    def review(self, review: Review) -> bool:
+        """Return if the form answers this very review. Raises UnreviewedError otherwise, and OtherAnswerError."""
+        offers, self._offers = self._offers, []
+        if not (review.questions or offers):
+            return super().review(review)
+        drawn = {notice.text for notice in review.list_lines()}
+        notices = [*dict.fromkeys(notice for notice in self.take_notices() if notice.text not in drawn)]
+        stop = UnreviewedError(review, notices, offers)
+        [token] = stop.options
+        if isinstance(stop.question, YesOrNo) and stop.question.other:
+            other_token = f"{token.removesuffix('.0')}.1"
+            stop.options[other_token] = stop.question.other
+            if other_token in self._tokens:
+                self._offers, self._notices = offers, notices
+                raise OtherAnswerError
+        if not self._tokens.issuperset([token, *stop.ticks]):
+            stop.ticked = self._tokens
+            raise stop
+        if review.confirmation is not None:
+            self.confirmed_notices += (replace(notice, is_detail=True) for notice in notices)
+        return True
+
     def _answer(self, question: str, options: Sequence[str], likeliest: int | None) -> int:
         """Return the index of the option whose button was pressed. Raises UnansweredError if none was."""
         notices = self.take_notices()
@@ -118,10 +187,8 @@ class Dialogue(PagePrompter):
         tokens = {f"{digest}.{index}": option for index, option in enumerate(options)}
         for index, token in enumerate(tokens):
             if token in self._tokens:
-                if any(notice.kind == SUMMARY for notice in notices):
-                    self.confirmed_notices += (replace(one, is_detail=True) for one in notices if one.kind != SUMMARY)
                 return index
         unanswered = UnansweredError(question, tokens, lines, likeliest)
         unanswered.kinds = {notice.text: "problem" for notice in notices if notice.is_alarm}
-        unanswered.kinds |= {notice.text: SUMMARY for notice in notices if notice.kind == SUMMARY}
+        unanswered.kinds |= {notice.text: "summary" for notice in notices if notice.kind == "summary"}
         raise unanswered

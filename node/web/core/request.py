@@ -19,7 +19,7 @@ from node.api.calls.status import StatusAnswer, StatusRequest
 from node.api.incomplete import FAULTS, REASONS, Claim
 from node.api.masking import content_rows
 from node.api.request import send
-from node.app.core.interaction import YesOrNo, agreed
+from node.app.core.interaction import YesOrNo, agreed, new_action
 from node.app.core.purpose_readers import Errand, PurposeUse
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
@@ -40,7 +40,8 @@ from node.text.i18n import _, translate
 from node.text.labels import label, step_label
 from node.text.notices import Notice, notice_of
 from node.text.record_state import clock_time
-from node.web.core.dialogue import Dialogue, UnansweredError
+from node.text.review import title_of
+from node.web.core.dialogue import Dialogue, UnansweredError, UnreviewedError
 from node.web.core.form_errors import FormErrors
 from node.web.core.gate import framed
 from node.web.core.names import put_names
@@ -358,11 +359,12 @@ class PageCall:
             if any(map(sent.get, tokens)):
                 question = _("You have signed this form already, and have changed it since. Sign it a second time?")
                 agreed(YesOrNo(question, _("Sign a second one")), default=False)  # the page has no other answer
-            written = action()
+            with new_action():
+                written = action()
         except (UnansweredError, NoPassphraseError, HamkorError) as stop:
             if is_kept(stop):  # the form must not be sent again, but the record may have no screen yet
                 address = lambda: "/"  # noqa: E731
-            elif not self.session.has_written:
+            elif not self.session.writing.signed.ids:  # otherwise it must not run again
                 return self._respond_to_stop(stop)
             outcome.append(Notice(translate(stop.told) if isinstance(stop, HamkorError) else str(stop), is_alarm=True))
         self.shift.status_moment = None
@@ -408,6 +410,8 @@ class PageCall:
 
     def _respond_to_stop(self, stop: UnansweredError | NoPassphraseError | HamkorError) -> Response:
         """Return the dialog for what stopped an action: a question, a missing passphrase or a refusal."""
+        if isinstance(stop, UnreviewedError):
+            return JSONResponse({"dialog": self.render("plan_review", asked=stop, title_of=title_of)})
         if isinstance(stop, UnansweredError):
             return JSONResponse({"dialog": self.render("dialog", asked=stop, lines=stop.lines)})
         if isinstance(stop, NoPassphraseError):

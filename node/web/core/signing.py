@@ -30,7 +30,6 @@ class PageSession(ReadingSession):
         self.memory.exercise_named = True  # the banner does that
         self.memory.derived = None if home.source is None else home
         self.is_writing = False  # otherwise it signs only the records of its own reading
-        self.has_written = False  # once the action has signed a record or a step, it must not run again
         self.node_passphrase = b""  # of the node's own key, if the form has it
         self._home = home
         self._open_key = workplace.open_key
@@ -70,9 +69,7 @@ class PageSession(ReadingSession):
         """Sign as any session does. On a shared account, writing needs the passphrase every time."""
         if self._shift.shared and self.is_writing:
             signer = self.unlock(key_path)[0]
-        ids = super().sign(node, signer, key_path, kind, drafts, progress, spaces=spaces)
-        self.has_written |= kind in ("record", "step")
-        return ids
+        return super().sign(node, signer, key_path, kind, drafts, progress, spaces=spaces)
 
     def close(self) -> None:
         """Close this request's connections to the key, since its keeper accepts only a few."""

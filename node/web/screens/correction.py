@@ -104,6 +104,9 @@ def _send_update(call: PageCall, alert: Target, changed: dict[str, Value], new_i
         shown, typed, present = (fields.get(name) or [] for fields in (alert.values, changed, current))
         changed[name] = merge.apply(name, shown, typed, present) or None
     to = names(changed.pop("to", None))
+    # The form has shown the targets, so whoever takes one out has named it.
+    kept = changed.get("targets", current.get("targets"))
+    dropped = [target for target in names(current.get("targets")) if target not in names(kept)]
     written = send_alert(
         call.session,
         "",
@@ -112,6 +115,7 @@ def _send_update(call: PageCall, alert: Target, changed: dict[str, Value], new_i
         replaces=alert.record.hex(),
         fields=changed,
         named_mark_parts=named_mark_parts,
+        named_targets=dropped,
     )
     new_ids += [new_id.hex()[:20] for new_id in written.ids]
     return written

@@ -247,7 +247,7 @@ def write(call: PageCall) -> Response:
             if error.is_kept:
                 close_form("kept")
             raise
-        record, session.has_written = written.ids[0].hex(), True
+        record = written.ids[0].hex()
         close_form(record)
         return written
 

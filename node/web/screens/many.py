@@ -57,7 +57,7 @@ def _ask_for_correction(session: Session, chosen: ChosenRecords) -> actions.Many
     """Offer the fields of the first record's type. The plan refuses the records that have no such field."""
     if not (ids := list_chosen_ids(session, chosen)):
         raise UsageError("Select some records first.")
-    type_name = target_of(session, ids[0]).type
+    type_name = target_of(session, next(iter(ids))).type
     asked = {"region", *(question.name for question in questions_of(type_name, wall_ms()))}
     schemas = {name: resolve(schema) for name, schema in type_schema(type_name)["properties"].items() if name in asked}
     names = [

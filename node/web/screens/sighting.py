@@ -23,7 +23,6 @@ from node.app.records.show import load_entry
 from node.app.subjects.identity import Subject, read_subject
 from node.app.subjects.wanted import to_sought
 from node.app.writing.path import write_step
-from node.app.writing.summary import SUMMARY
 from node.app.writing.target import target_of
 from node.text.i18n import _
 from node.text.labels import label
@@ -87,7 +86,7 @@ def cancel_found(call: PageCall) -> Response:
         question = question if targets else _("Cancel the alert {id}?").format(id=id_[:7])
         # The reason names no seizure and no place, since the alert may have more readers than those.
         reason = _("The search is over.")
-        notify(Notice(f"{label('reason')}: {reason}", kind=SUMMARY))
+        notify(Notice(f"{label('reason')}: {reason}", kind="summary"))
         if not agreed(YesOrNo(question, _("Cancel the alert")), default=False):
             return declined()
         return send_alert(call.session, reason, audience=Audience.EVERY_AGENCY, cancels=id_, confirms=False)

@@ -36,7 +36,11 @@ function ask(html) {
   dialog.setAttribute("aria-labelledby", "asked");
   dialog.innerHTML = html;
   showModal(dialog);
-  if (dialog.querySelector(".summary")) holdForReading(dialog);
+  if (dialog.querySelector(".summary, .review")) holdForReading(dialog);
+  // Another answer to an offer makes another plan, which the server draws.
+  dialog.addEventListener("change", ({ target }) => {
+    if (target.name.startsWith(":offer.")) target.form.requestSubmit(target.form.elements[":again"]);
+  });
   return new Promise(resolve => {
     let answer = null;
     dialog.querySelector("[method=dialog]").onsubmit = ({ target, submitter }) => {

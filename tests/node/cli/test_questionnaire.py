@@ -68,7 +68,7 @@ class Desk:
         said = self.typed.pop(0)
         return typed if said == "KEEP" else said
 
-    def write(self, _session, changes, _before_submit=None):
+    def write(self, _session, changes, _before_submit=None, **_options):
         if self.refuse:
             raise BusyError("the node does not answer")
         self.sent += [change.fields for change in changes]

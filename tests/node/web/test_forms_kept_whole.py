@@ -7,7 +7,19 @@ from urllib.parse import urlencode
 import pytest
 
 from tests.support.cluster import until
-from tests.support.page_world import AGREE, Units, Window, buttons, entered_window, form_inputs, running_units
+from tests.support.page_world import (
+    AGREE,
+    Units,
+    Window,
+    button,
+    buttons,
+    choose_in,
+    entered_window,
+    form_inputs,
+    offers,
+    running_units,
+    ticks,
+)
 
 pytestmark = pytest.mark.live
 SEIZURE = {"items": "opium 3.2 kg powder", "place": "Boysun", "seized_at": "14.03.2025 22:40"}
@@ -100,8 +112,8 @@ def test_buttons_that_search_do_not_publish_the_purpose_of_a_sealed_record(units
     units.write("tosheva", "add", "case", "title=Ochiq", "handling.tlp=AMBER", "--yes")
     purpose = f"operation Qirgiy {len(mark)}"
     window.get(window.send("/purpose", {"why": purpose, ":back": f"/r/{sealed}"}))
-    for button in ("add", "link", "case"):
-        window.post(f"/r/{sealed}/{button}", {"words": "Ochiq", "relation": "mentions"})
+    for pressed in ("add", "link", "case"):
+        window.post(f"/r/{sealed}/{pressed}", {"words": "Ochiq", "relation": "mentions"})
     readings = units.nodes["tosheva"].ask("consultations", limit=1000)
     rows = [*readings["rows"], *readings["pending"]]
     assert "no purpose is recorded" in [row["why"] for row in rows]
@@ -124,10 +136,11 @@ def test_blank_form_offers_to_seal_what_only_a_sealed_alert_has_named(units, win
         units, units.write("karimov", "alert", "send", "--to=imt-4", "--sealed", "--target=75L609TB", "--yes", "Stop")
     )
     form = SEIZURE | {"vehicles": "75L609TB"}
-    choices = buttons(window.post("/new/seizure", form).json["dialog"])
-    assert [*choices] == ["Seal it for them", "Let every agency read it"]
-    dialog = window.post("/new/seizure", form | {":answer": choices["Seal it for them"]}).json["dialog"]
-    assert "mia/oct" in dialog
+    dialog = window.post("/new/seizure", form).json["dialog"]
+    assert [*offers(dialog)] == ["Seal it for them", "Let every agency read it"]
+    assert ("mia/oct" in dialog, "Every agency will read it." in dialog) == (True, False)
+    dialog = window.post("/new/seizure", form | dict([offers(dialog)["Let every agency read it"]])).json["dialog"]
+    assert ("mia/oct" in dialog, "Every agency will read it." in dialog) == (False, True)
 
 
 def test_seizure_from_a_sealed_case_is_proposed_for_its_owner_too(units, window):
@@ -202,3 +215,26 @@ def test_guest_sees_their_own_step_at_once(units):
     units.nodes["karimov"].stop()
     units.write("tosheva", "comment", case, "Seen by us")
     assert [step["type"] for step in units.run("tosheva", "show", case)["steps"]] == ["tell", "comment"]
+
+
+def test_sealed_task_for_two_units_has_one_dialog_and_is_signed_once(units, window):
+    case = units.write("tosheva", "case", "open", "Lochin")
+    form = {"to": ["oct", "imt-4"], "question": "Search 75L610TB", "sealed": "1", ":answer": []}
+    dialog = window.post(f"/r/{case}/step/task", form).json["dialog"]
+    assert dialog.count("who will be able to read it") >= 2
+    assert "75L610TB" not in window.get(f"/r/{case}")
+    choose_in(dialog, form)
+    assert "go" in window.post(f"/r/{case}/step/task", form).json
+    assert window.get(f"/r/{case}").count("Search 75L610TB") in (2, 4)  # its title may repeat it
+
+
+def test_each_risk_of_a_review_needs_its_own_tick(units, window):
+    alert = units.write("tosheva", "alert", "send", "--to=oct", "--target=75L611TB", "--target=75L612TB", "Stop")
+    units.write("tosheva", "add", "vehicle", "plate=75L611TB", "--to=imt-4", "--yes")
+    dialog = window.post("/many/retract", form := {"all": "75L611TB"}).json["dialog"]
+    form[re.search(r'name="(:text[^"]+)"', dialog)[1]] = "found"
+    dialog = window.post("/many/retract", form).json["dialog"]
+    assert len(ticks(dialog)) == 2
+    assert "dialog" in window.post("/many/retract", form | {":answer": [ticks(dialog)[0], button(dialog)]}).json
+    assert "RETRACTED" not in window.get(f"/r/{alert}")
+    assert "go" in window.post("/many/retract", form | {":answer": [*ticks(dialog), button(dialog)]}).json

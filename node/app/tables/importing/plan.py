@@ -8,6 +8,7 @@
 | gone      | stands                       | retracted if `ends`, and otherwise named                 |
 | is back   | retracted as gone            | restored, and then compared like one that stands         |
 | any       | erased, closed or retracted  | withheld                                                 |
+| gone      | has others' work on it       | kept, and named                                          |
 | any       | an alert that was updated    | left to the officer who updated it, with a notice        |
 """
 
@@ -41,11 +42,16 @@ from node.app.tables.importing.updated_alerts import (
     was_restored_by_officer,
 )
 from node.app.tables.limits import batches
+from node.app.writing.gate.readers import is_beyond_named
+from node.app.writing.protection import Protector
 from node.client.writing import resubmit
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
 from protocol.body import encode_record
 from protocol.codec import Value
+from protocol.entry import EntryId
+lazy from node.app.tables.importing.worked_on import describe_kept_records, find_work_on_rows
+lazy from node.app.writing.gate.wanted import list_unwanted
 
 LISTED_MAX: Final = 1000  # refused, withheld or disputed rows that a result lists
 _WITHHOLDING: Final = ("erased", "closed", "retracted")
@@ -79,6 +85,10 @@ class ImportPlan:
         self.updates_of_gone, self.updates_of_changed = dict[bytes, str](), dict[bytes, str]()
         self.extended_alerts: list[bytes] = []  # their rows are gone, but an officer has added a target
         self.restored_by_officers: list[bytes] = []  # their rows are gone too
+        self.kept_for_work: list[Notice] = []  # about the records whose rows are gone, and on which others' work hangs
+        # By record, the targets that are new in its row and that no correction gives it.
+        self._unsigned_targets: dict[bytes, list[str]] = {}
+        self._protector = Protector(session)
         self.on_record = KnownSeizures()  # among the new rows of a table for UNODC
         self.may_lack_unit = False  # a refused row might be valid if its amounts had a unit
         self.compared_refusals = 0  # the refused rows that are valid, and so are compared with the wanted list
@@ -104,8 +114,11 @@ class ImportPlan:
             self._guard_batch()
         self._settle_gone_rows()
         self._move_other_members()
+        self._compare_with_source()
+
+    def _compare_with_source(self) -> None:
         table = self.table
-        with session.node() as node:
+        with self._session.node() as node:
             unreadable = self.reader.load(self.notes.list_records_of_source(node))
             self.unreadable_count = sum(row["status"] == "sealed" for row in unreadable)  # of the named source
             if table and table.type == "seizure" and len(self.new_rows) and is_unodc_table(table.names):
@@ -152,6 +165,10 @@ class ImportPlan:
             kept=self.undecided_count,
             restored=len(self.restorations),
         )
+
+    def describe_unwanted(self) -> list[Notice]:
+        """Name the new targets of rows whose alerts an officer has taken over or ended, unless they are wanted."""
+        return [*list_unwanted(self._session, self._unsigned_targets)] if self._unsigned_targets else []
 
     def fingerprint(self) -> str:
         """Return a text that differs between two plans for the same rows if they would sign something else."""
@@ -206,7 +223,13 @@ class ImportPlan:
             self._compare(row, checked, record)
 
     def _would_publish(self, record: bytes) -> bool:
-        return bool(self.options.readers) and record not in self.reader.sealed
+        """Return whether a record has readers whom the import does not name."""
+        if not self.options.readers or record not in self.reader.sealed:
+            return bool(self.options.readers)
+        with self._session.node() as node:
+            view = self.reader.decrypted(node)
+        circle = frozenset(view.opened.list_compartments(EntryId(record)) if view else ())
+        return is_beyond_named(self._protector, self.reader.rows[record]["type"], circle, self.options.readers)
 
     def _place_invalid(self, row: ReadRow, record: ImportedRecordRow | None) -> None:
         """Refuse a row that gives no record, unless these very cells were imported after a question or a fix."""
@@ -264,6 +287,9 @@ class ImportPlan:
         compare = compare_exported if is_exported else compare_row
         change = compare(checked, row.ids, facts, sources, tags)
         self._note_disputes(change)
+        if checked.type == "alert" and not is_exported:
+            signed_targets = () if facts.target.cause == "replaced" else names(change.values.get("targets"))
+            self._note_new_targets(checked, id_, [*names(facts.imported.get("targets")), *signed_targets])
         if not change.fields:
             if change.values and not self._would_publish(id_):  # the register now says what an officer has said
                 self.bookkeeping[id_] = self.bookkeeping.get(id_, {}) | change.values
@@ -272,9 +298,6 @@ class ImportPlan:
             self._keep(row, checked, id_)
         elif (facts.target.agency, facts.target.type) != (self.reader.agency, checked.type):
             self._set_aside(checked, id_, "changed", change.fields)
-        elif self._would_publish(id_):
-            text = _("the row has changed, but its record is not sealed, so every agency could read the change")
-            self._refuse(row, Notice(text))
         elif facts.target.cause == "replaced" and not is_exported:
             self.updates_of_changed[id_] = facts.target.successor or id_.hex()
             self._keep(row, checked, id_)
@@ -289,6 +312,10 @@ class ImportPlan:
             why: RowReason = "disputed" if disputed else "outdated"
             self.disputes.append(PlannedRow(row.line, row.key, change.record, why, disputed))
 
+    def _note_new_targets(self, row: CheckedRow, record: bytes, known: Sequence[str]) -> None:
+        if targets := [target for target in names(row.fields.get("targets")) if target not in known]:
+            self._unsigned_targets[record] = targets
+
     def _move(self, record: bytes, key: str = "") -> None:
         """Give a record the register's name and its row's key, unless that would publish them."""
         if not self._would_publish(record):
@@ -300,6 +327,11 @@ class ImportPlan:
         self._note(row, checked, record)
 
     def _withhold(self, row: ReadRow, checked: CheckedRow, record: ImportedRecordRow) -> None:
+        if checked.type == "alert" and record["status"] == "retracted" and not row.ids.record:
+            self.reader.load([record["record"]], with_fields=True)
+            self._note_new_targets(
+                checked, record["record"], names(self.reader.imported_fields(record["record"]).get("targets"))
+            )
         self._set_aside(checked, record["record"], cast("RowReason", record["status"]))
         self._note(row, checked, record["record"])  # so that it stays withheld if its text is erased later
 
@@ -365,6 +397,15 @@ class ImportPlan:
         self.restored_by_officers = [facts.record for facts in touched if was_restored_by_officer(facts)]
         kept = {*self.updates_of_gone, *self.extended_alerts, *self.restored_by_officers}
         self.gone = [record for record in gone if record not in kept]
+        if self.gone and self.options.type != "alert" and self.ends:
+            self._keep_worked_on()
+
+    def _keep_worked_on(self) -> None:
+        """Leave out what the gate would stop at, so that one such record does not hold up a feed."""
+        hanging = find_work_on_rows(self._session, self.reader, self.gone)
+        kept = {work.record: work.text for work in hanging if not (work.is_own or work.kind in self._session.allowed)}
+        self.kept_for_work = describe_kept_records(kept, _("The row of record {id} is gone, but it stays."))
+        self.gone = [record for record in self.gone if record not in kept]
 
     def _move_other_members(self) -> None:
         for record in filter(self.reader.stands, self.register.members):

@@ -11,7 +11,7 @@ from node.app.core.session import Session
 from node.app.tables.importing.changed_rows import Correction
 from node.app.tables.importing.options import PlannedRow, RowReason
 from node.app.tables.importing.record_facts import RecordFacts, RecordReader
-from node.app.writing.path import describe_difference
+from node.app.writing.differences import describe_difference
 from node.text.i18n import _
 from node.text.labels import in_words, label
 from node.text.notices import Notice

@@ -2,10 +2,10 @@
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import nullcontext
+from hashlib import sha256
 from itertools import islice
 from typing import Any, Final, NamedTuple
 
-from keys.entropy import system_entropy
 from keys.errors import UsageError
 from node.app.core.interaction import can_ask, progress
 from node.app.core.session import Session
@@ -14,6 +14,7 @@ from node.app.tables.importing.checked_rows import CheckedRow, RowChecker, RowId
 from node.app.tables.importing.options import ImportOptions
 from node.app.tables.importing.refused_rows import RefusedRow, list_refused_rows
 from node.app.tables.importing.spool import Spool
+from node.app.tables.importing.unfinished_editions import choose_edition, name_command
 from node.app.tables.sheet import FileEnd
 from node.app.tables.table_rows import ImportedRow, Table
 from node.text.i18n import _
@@ -85,11 +86,12 @@ class ReadRows:
         *,
         may_ask: bool,
     ) -> None:
-        self.source, self.may_ask, self.edition = source, may_ask, system_entropy(4).hex()[:7]
+        self.source, self.may_ask = source, may_ask
         self.checker = RowChecker(session, options, source.table.columns_by_field() if source.table else {})
         self.has_marks, self._saves_refused = False, options.refused is not None
         self.register: str | None = None  # that of the table from which these rows were refused
         self._rows = Spool(_restore)
+        digest = sha256()
         counter, rows = _QuestionCounter(), iter(source.rows)
         with progress(_("rows")) as bar:
             while True:
@@ -98,12 +100,15 @@ class ReadRows:
                 bar.clear()
                 if not batch:
                     break
+                digest.update(b"".join(row.checked.noted_digest for row in batch if row.checked))
                 for row in batch:
                     if row.checked and not (row.is_hidden or row.has_ended):
                         observe(row.checked)
                         self.has_marks |= "handling" in row.checked.fields
                 bar.count(len(self), max(len(self), source.row_count))
         self.has_questions = counter.question_count > 0
+        self.command = name_command(source.file_name, digest.digest(), options.source)
+        self.edition = choose_edition(session, self.command)
 
     def __len__(self) -> int:
         return len(self._rows)

@@ -1,26 +1,28 @@
 """Turns the rows of an import into the changes that the write path checks and signs."""
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final, cast
 
-from node.app.core.interaction import notify, progress
+from ledger.records.handling import handling_level
+from node.app.core.interaction import progress
 from node.app.core.session import Session
 from node.app.tables.importing.changed_rows import Correction
 from node.app.tables.importing.checked_rows import NewRow
 from node.app.tables.importing.record_facts import RecordReader
-from node.app.tables.limits import batches
-from node.app.writing.change import RecordChange, apply_step
-from node.app.writing.path import write_changes
+from node.app.writing.change import CommandNames, RecordChange, apply_step
+from node.app.writing.large_plan import PlanPart
 from node.app.writing.read import step_draft
+from node.app.writing.retraction import retraction_fields
 from node.app.writing.target import Target
 from node.text.i18n import _
 from protocol.body import encode_step
 from protocol.codec import Value
-from protocol.compartment import Definition, Space
+from protocol.compartment import Space
 from protocol.entry import EntryId
 from protocol.frame import Draft
-lazy from node.client.sealed_threads import complete_threads, fetch_threads, refetch_threads
+lazy from node.app.writing.gate.alert_targets import list_wanted, to_wanted_alert
+lazy from node.client.sealed_threads import complete_threads, fetch_threads
 
 _STEPS_AT_ONCE: Final = 1000  # between two displays of the progress
 
@@ -29,7 +31,9 @@ type Step = tuple[bytes, str, Mapping[str, Value]]  # a record, the name of a st
 
 def to_record(new: NewRow, readers: list[str]) -> RecordChange:
     fields = new.row.fields
-    return RecordChange(new.row.type, fields, ("record", new.body, ()), fields, readers=readers, is_imported=True)
+    position = new.row.key or _("line {line}").format(line=new.row.line)
+    draft = "record", new.body, ()
+    return RecordChange(new.row.type, fields, draft, fields, readers=readers, position=position, is_imported=True)
 
 
 def list_correcting_steps(change: Correction, bookkeeping: Mapping[str, Value]) -> Iterator[Step]:
@@ -42,55 +46,73 @@ def list_correcting_steps(change: Correction, bookkeeping: Mapping[str, Value]) 
     yield change.record, "amend", {"set": {**bookkeeping, **change.values}}
 
 
-def draft_step(reader: RecordReader, step: Step) -> tuple[Target, Draft]:
-    """Return a step with its record. Raises UsageError if it is too large."""
-    record, name, fields = step
-    if (name != "retract" or reader.rows[record]["is_touched"]) and (facts := reader.facts(record)):
-        return facts.target, step_draft(facts.target, name, fields)
-    target = Target(EntryId(record), "", reader.agency, "", record.hex(), {}, {}, {}, {})  # which saves reading it
-    return target, ("step", encode_step(target.record, name, fields), (target.record,))
-
-
-def write_steps(session: Session, reader: RecordReader, steps: Sequence[Step]) -> None:
-    """Sign steps on records that the reader has loaded, and show the progress."""
-    done = 0
+def read_steps_in_parts(
+    session: Session, reader: RecordReader, steps: Sequence[Step], names: CommandNames
+) -> Iterator[PlanPart]:
+    """Yield steps on records that the reader has loaded. `names` is as for `read_row_steps`."""
     reader.list_touched(record for record, _name, _fields in steps)  # all at once, and not one for each step
     with progress(_("rows")) as bar:
-        for batch in batches(steps, _STEPS_AT_ONCE):
-            drafts = [draft_step(reader, step) for step in batch]
+        for start in range(0, len(steps), _STEPS_AT_ONCE):
+            part = read_row_steps(session, reader, steps[start : start + _STEPS_AT_ONCE], names)
             bar.clear()
-            for changes in read_row_steps(session, reader, drafts):
-                for notice in write_changes(session, changes).notices:
-                    notify(notice)
-            bar.count(done := done + len(batch), len(steps))
+            yield PlanPart(part)
+            bar.count(start + len(part), len(steps))
 
 
 def read_row_steps(
-    session: Session, reader: RecordReader, steps: Sequence[tuple[Target, Draft]]
-) -> Iterator[list[RecordChange]]:
-    """Yield steps, each given with its record, in groups that have the same readers. Sign each before the next."""
-    yield _to_changes(reader.agency, (step for step in steps if step[0].record not in reader.sealed))
-    sealed_steps = [step for step in steps if step[0].record in reader.sealed]
-    if not sealed_steps:
-        return
-    signer, ids = session.signer(session.key[0])[0], [target.record for target, _draft in sealed_steps]
-    with session.node() as node:
-        decrypted = complete_threads(node, fetch_threads(session.home, node, signer.public, ids).open(signer), ids)
-    spaces = {arrived.entry.id: Space(arrived.entry.space or b"") for arrived in decrypted.sealed.entries}
-    groups: dict[Definition, list[tuple[Target, Draft]]] = {}
-    for target, draft in sealed_steps:
-        groups.setdefault(decrypted.sealed.held.definitions[spaces[target.record]], []).append((target, draft))
-    for index, (readers, group) in enumerate(groups.items()):
-        if index:  # with the keys that were just made
-            with session.node() as node:
-                decrypted = refetch_threads(session.home, node, decrypted, [target.record for target, _draft in group])
-        yield _to_changes(
-            reader.agency, ((replace(target, mine=decrypted, readers=readers), draft) for target, draft in group)
+    session: Session, reader: RecordReader, steps: Sequence[Step], names: CommandNames
+) -> list[RecordChange]:
+    """Return the changes that these steps make, in their order. Raises UsageError if one is too large.
+
+    Unless `names` has no targets, each step names those that the source has given its alert.
+    """
+    targets, changes = load_row_targets(session, reader, steps), []
+    for record, name, fields in steps:
+        target, own_names = targets[record], names
+        if name == "retract" and "undo" not in fields:
+            step_fields = {**fields, **retraction_fields(target, reader.agency, str(fields["reason"]))}
+        else:
+            step_fields = dict(fields)
+        if target.type == "alert" and names.targets is not None:
+            own_names = names._replace(targets=list_wanted(to_wanted_alert(reader.imported_fields(record))))
+        change = apply_step(
+            target, _draft(target, name, step_fields), reader.agency, reader.rows[record]["key"] or target.short
         )
-
-
-def _to_changes(agency: str, steps: Iterable[tuple[Target, Draft]]) -> list[RecordChange]:
-    changes = [apply_step(target, draft, agency) for target, draft in steps]
-    for change in changes:
-        change.is_imported = True
+        change.is_imported, change.names = True, own_names
+        changes.append(change)
+        if name == "retract" and "undo" in fields:  # a correction may follow
+            targets[record] = replace(target, cause=target.end_cause, retraction="")
+        elif name == "decline":  # and here the opposite proposal
+            still_open = {id_: row for id_, row in target.proposals.items() if id_ != fields["proposal"]}
+            targets[record] = replace(target, proposals=still_open)
     return changes
+
+
+def _draft(target: Target, name: str, fields: Mapping[str, Value]) -> Draft:
+    if name == "retract" and target.saw is None:  # no step has changed it, so there is nothing to replace
+        return "step", encode_step(target.record, name, fields), (target.record,)
+    return step_draft(target, name, fields)
+
+
+def load_row_targets(session: Session, reader: RecordReader, steps: Sequence[Step]) -> dict[bytes, Target]:
+    """Return the records of these steps. Most that are only retracted need not be read a second time."""
+    rows = {row["record"]: row for row in reader.load([record for record, _name, _fields in steps], with_fields=True)}
+    changed = {record for record, name, _fields in steps if name != "retract"}
+    changed.update(record for record, row in rows.items() if row["is_touched"] or row["type"] == "alert")
+    targets = {
+        facts.record: facts.target for facts in reader.list_facts(record for record in rows if record in changed)
+    }
+    for record, row in rows.items():
+        if record not in targets:
+            mark, values = handling_level(row["handling"]), dict(row["fields"])
+            targets[record] = Target(
+                EntryId(record), row["type"], reader.agency, mark, record.hex(), {}, values, {}, {}
+            )
+    if sealed_ids := [EntryId(record) for record in targets if record in reader.sealed]:
+        with session.node() as node:
+            threads = fetch_threads(session.home, node, session.key[1].public, sealed_ids)
+            view = complete_threads(node, threads.open(session.signer(session.key[0])[0]), sealed_ids)
+        spaces = {arrived.entry.id: Space(arrived.entry.space or b"") for arrived in view.sealed.entries}
+        for record in sealed_ids:
+            targets[record] = replace(targets[record], mine=view, readers=view.sealed.held.definitions[spaces[record]])
+    return targets

@@ -7,7 +7,7 @@ from itertools import chain
 from keys.errors import UsageError
 from node.app.core.interaction import RISKS, QuestionKind, Unranked, choose, is_accepted_unasked, with_flag
 from node.app.core.session import Session
-from node.app.forms.value_doubts import ValueDoubts, describe_fraction
+from node.app.forms.value_doubts import describe_fraction
 from node.app.tables.cell_question import CellQuestion
 from node.app.tables.importing.changed_rows import Correction
 from node.app.tables.importing.checked_rows import NewRow
@@ -15,10 +15,12 @@ from node.app.tables.importing.doubtful_cells import doubt_cells, may_be_thousan
 from node.app.tables.importing.item_remarks import doubt_own_lots, doubt_remark, doubt_second_weighing
 from node.app.tables.importing.read_rows import ReadRow
 from node.app.tables.importing.record_facts import RecordReader
-from node.app.tables.importing.row_changes import draft_step, read_row_steps, to_record
+from node.app.tables.importing.row_changes import Step, list_correcting_steps, read_row_steps, to_record
 from node.app.tables.table_rows import Table
+from node.app.writing.change import CommandNames
 from node.app.writing.findings import RuleFinding
 from node.app.writing.path import WriteBatch, list_obstacles
+from node.app.writing.read import step_draft
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.codec import Value
@@ -34,7 +36,7 @@ class RowGuard:
         self, session: Session, table: Table | None, reader: RecordReader, readers: Sequence[str], *, may_ask: bool
     ) -> None:
         self._session, self._reader, self._readers, self._may_ask = session, reader, [*readers], may_ask
-        self._batch, self._value_doubts = WriteBatch(), ValueDoubts(session)
+        self._batch = WriteBatch()
         item_plans = table.columns.items if table else ()
         self._amount_columns = [amount.column for amount, _substance, _unit in item_plans if amount.column]
         plans = table.columns.plans if table else ()
@@ -53,33 +55,39 @@ class RowGuard:
             if reason := self._find_refusal(source, findings):
                 refusals[source.line] = reason
             else:
-                self.doubts += [(source.line, finding.notice.text) for finding in findings]
+                # The write path says how a target is read. Any other doubt is in the preview, and is not said again.
+                doubts = [finding.notice for finding in findings if finding.notice.kind != "target"]
+                self.doubts += [(source.line, doubt.text) for doubt in doubts]
+                self._session.accepted_warnings.update(
+                    one.notice for one in findings if one.notice in doubts and one.kind not in RISKS
+                )
         return refusals
 
     def _list_obstacles(self, rows: Sequence[NewRow | Correction]) -> dict[int, list[RuleFinding]]:
-        obstacles, steps = defaultdict[int, list[RuleFinding]](list), []
+        obstacles, steps = defaultdict[int, list[RuleFinding]](list), list[Step]()
         new_rows = [new for new in rows if isinstance(new, NewRow)]
         lines, changes = [new.row.line for new in new_rows], [to_record(new, self._readers) for new in new_rows]
-        corrections = {row.record: row for row in rows if isinstance(row, Correction) and row.values}
-        for record, correction in corrections.items():
+        for correction in (row for row in rows if isinstance(row, Correction)):
+            own_steps = [*list_correcting_steps(correction, {})][: None if correction.values else -1]
             try:
-                steps.append(draft_step(self._reader, (record, "amend", {"set": correction.values})))
+                for _record, name, fields in own_steps:
+                    step_draft(correction.facts.target, name, fields)
             except UsageError as error:
                 obstacles[correction.row.line].append(RuleFinding.refusal(error))
-        for group in read_row_steps(self._session, self._reader, steps):
-            lines += (corrections[step.target.record].row.line for step in group if step.target)
-            changes += group
-        obstacles.update(zip(lines, list_obstacles(self._session, changes, self._batch), strict=True))
+            else:
+                steps += own_steps
+                lines += [correction.row.line] * len(own_steps)
+        changes += read_row_steps(self._session, self._reader, steps, CommandNames(readers=self._readers))
+        for line, findings in zip(lines, list_obstacles(self._session, changes, self._batch), strict=True):
+            obstacles[line] += (finding for finding in findings if finding not in obstacles[line])
         return obstacles
 
     def _doubt_values(self, planned: NewRow | Correction) -> Iterator[RuleFinding]:
-        """Yield what only a table can get wrong, and what is doubted in any record's new values."""
+        """Yield what only a table can get wrong."""
         fields, before = planned.row.fields, {} if isinstance(planned, NewRow) else planned.facts.values
         if planned.row.line == self.unfinished_line:
             text = _("the file ends in this row without a line end, so the row may have been cut off")
             yield RuleFinding(Notice(text), QuestionKind.CUT_OFF)
-        for kind, text in self._value_doubts.describe(fields, before):
-            yield RuleFinding(Notice(text), kind)
         for name, column in self._mass_columns.items():
             mass = str(fields.get(name))
             if column and fields.get(name) != before.get(name) and may_be_thousands(mass, [column]):

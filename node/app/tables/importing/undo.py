@@ -1,24 +1,33 @@
 """Works out what takes back the entries that one command has signed, as far as nobody has built on them since."""
 
 from collections.abc import Iterator, Sequence
+from itertools import islice
 from typing import cast
 
 from ledger.records.document import LINK
-from ledger.records.handling import keep_mark
+from ledger.records.handling import handling_level, is_weaker, keep_mark
 from ledger.records.imported import EDITION, absence_reason, register_name, row_content
-from node.api.calls.records import HistoryRow
-from node.app.core.interaction import notify
+from node.api.calls.records import HistoryRow, ShowRequest
+from node.api.request import send
 from node.app.core.session import Session
 from node.app.merging.three_way import ThreeWayMerge
+from node.app.reading.reader import open_reading
 from node.app.tables.importing.options import PlannedRow
 from node.app.tables.importing.planned_rows import describe_changes, describe_gone, list_rows
 from node.app.tables.importing.record_facts import RecordFacts, RecordReader, list_tag_changes
-from node.app.tables.importing.row_changes import Step, write_steps
-from node.app.tables.importing.updated_alerts import warn_before_undo
+from node.app.tables.importing.row_changes import Step, read_steps_in_parts
+from node.app.tables.importing.updated_alerts import name_remaining_updates
+from node.app.tables.importing.worked_on import describe_kept_records, find_work_on_rows
+from node.app.writing.change import CommandNames
+from node.app.writing.gate.dependents import is_edit
+from node.app.writing.large_plan import LargePlan
+from node.app.writing.path import WriteBatch
+from node.app.writing.review import Presentation
 from node.text.i18n import _
 from node.text.labels import describe_tag_or_link
 from node.text.notices import Notice
 from node.text.record_state import warn_of_restored_alerts
+from node.text.review import ReviewQuestion
 from protocol.codec import Value
 
 
@@ -39,32 +48,67 @@ class UndoPlan:
     ) -> None:
         self._session, self._reader, self._sentence, self._edition = session, reader, sentence, edition
         reader.load([record for record, _entry in entries], with_fields=True)
-        self.retracted = [record for record, entry in entries if record == entry and reader.stands(record)]
+        created = [record for record, entry in entries if record == entry and reader.stands(record)]
+        self.kept: dict[bytes, str] = {}  # why something that the edition did to a record is not taken back
+        self._keep_worked_on(created)
+        self.retracted = [record for record in created if record not in self.kept]
         self.restored: list[bytes] = []
         self.reverted: dict[bytes, PlannedRow] = {}
-        self.kept_count = 0  # corrections and retractions that stay, because of what somebody has done since
         self.withdrawn: list[bytes] = []  # the records whose open proposals are withdrawn
-        self._answered_count = 0  # proposals
-        self._steps: list[Step] = [(record, "retract", {"reason": sentence}) for record in self.retracted]
+        self.proposed: dict[bytes, PlannedRow] = {}  # those for which the values before an accepted one are proposed
+        self.steps: list[Step] = [(record, "retract", {"reason": sentence}) for record in self.retracted]
         changed = {facts.record: facts for facts in reader.list_facts(one for one, entry in entries if one != entry)}
-        for facts, entry in ((changed[one], entry) for one, entry in entries if one != entry and one in changed):
+        for record, entry in ((record, entry) for record, entry in entries if record != entry):
+            if (facts := changed.get(record)) is None:
+                continue
             if steps := [step for step in facts.history if entry.hex().startswith(step["short"])]:
-                self._steps += self._take_back(facts, steps[0])
+                self.steps += self._take_back(facts, steps[0])
             elif entry.hex() in facts.target.proposals:
-                self.withdrawn.append(facts.record)
-                self._steps.append((facts.record, "decline", {"proposal": entry.hex()}))
-            else:
-                self._answered_count += facts.target.agency != reader.agency
+                self.withdrawn.append(record)
+                self.steps.append((record, "decline", {"proposal": entry.hex()}))
+                if facts.target.cause == "retracted":  # a proposal to retract stays open when it is followed
+                    self.steps += self._take_back_accepted(facts, entry.hex())
+            elif facts.target.agency != reader.agency:
+                self.steps += self._take_back_accepted(facts, entry.hex())
         if edition:
-            self._steps = [(record, name, {**fields, EDITION: edition}) for record, name, fields in self._steps]
+            self.steps = [(record, name, {**fields, EDITION: edition}) for record, name, fields in self.steps]
 
     def __bool__(self) -> bool:
-        return bool(self._steps)
+        return bool(self.steps)
+
+    def _keep_worked_on(self, created: Sequence[bytes]) -> None:
+        """A correction that has been taken back is no work, so the values decide, and not the steps."""
+        edited = {facts.record: facts for facts in self._reader.list_touched(created) if _differs_from_row(facts)}
+        for work in find_work_on_rows(self._session, self._reader, created):
+            if not (work.is_correction and work.is_own) or work.record in edited:
+                self.kept.setdefault(work.record, work.text)
+
+    def _take_back_accepted(self, facts: RecordFacts, proposal: str) -> Iterator[Step]:
+        """Propose what the record said before its agency accepted a proposal. A declined one has changed nothing."""
+        request = ShowRequest(prefix=facts.record.hex(), is_unshown=True, **self._reader.purpose)
+        with open_reading(self._session) as node:
+            record = send(node, request)
+        steps = record["steps"] if record else []
+        is_retraction = any(step["id"] == proposal and step["type"] == "retract" for step in steps)
+        accepted_ids = [
+            step["id"] for step in steps if step["type"] == "accept" and step["fields"].get("proposal") == proposal
+        ]
+        others = (row for id_, row in facts.target.proposals.items() if id_ != proposal)
+        own_proposals = [row["set"] for row in others if row["agency"] == self._reader.agency]
+        if is_retraction and facts.target.cause == "retracted" and {} not in own_proposals:
+            self.proposed[facts.record] = PlannedRow(0, "", facts.record, "changed", changes=(_("restoration"),))
+            yield facts.record, "retract", {"undo": True, "reason": self._sentence}
+        for step in (step for step in facts.history if any(id_.startswith(step["short"]) for id_ in accepted_ids)):
+            if (values := self._revert(facts, step)) and values not in own_proposals:
+                lines = describe_changes(self._session, facts, row_content(values))
+                self.proposed[facts.record] = PlannedRow(0, "", facts.record, "changed", changes=tuple(lines))
+                yield facts.record, "amend", {"set": values}
 
     def _take_back(self, facts: RecordFacts, step: HistoryRow) -> Iterator[Step]:
         record = facts.record
         if step["step"] == "amend":
             if values := self._revert(facts, step):
+                self._add_reverted(facts, row_content(values))
                 yield record, "amend", {"set": values}
         elif step["step"] == "link":
             yield from self._take_back_link(facts, step)
@@ -75,8 +119,8 @@ class UndoPlan:
             }:
                 self._add_reverted(facts, {"tags": [*sorted(tags - added | removed)]})
                 yield record, "tag", cast("dict[str, Value]", inverse)
-        elif step is not [later for later in facts.history if later["step"] == "retract" or _is_edit(later)][-1]:
-            self.kept_count += 1
+        elif step is not [later for later in facts.history if later["step"] == "retract" or is_edit(later)][-1]:
+            self.kept[record] = _("Somebody has changed it since.")
         elif self._reader.stands(record):
             self.retracted.append(record)
             absence = absence_reason(register_name(facts.values), self._sentence)
@@ -107,13 +151,15 @@ class UndoPlan:
             name, current = change["field"], facts.values.get(change["field"])
             earlier = next((version.get("value") for version in change["replaces"]), None)
             value = merge.apply(name, change.get("value"), earlier, current)
-            value = keep_mark(value, facts.target.marked, frozenset()) if name == "handling" else value
+            if name == "handling" and is_weaker(handling_level(value), facts.target.marked):
+                value = keep_mark(value, facts.target.marked, frozenset())
+                self.kept[facts.record] = _("It stays marked {mark}.").format(mark=facts.target.marked)
             if value != current or (
                 name == "import_id" and not self._edition
             ):  # that field tells an import's step from an officer's
                 values[name] = value
-        self.kept_count += merge.has_clash
-        self._add_reverted(facts, row_content(values))
+        if merge.has_clash:
+            self.kept[facts.record] = _("Somebody has changed it since.")
         return values if self._edition else values | {"import_edition": self._sentence}
 
     def _add_reverted(self, facts: RecordFacts, values: dict[str, Value]) -> None:
@@ -127,34 +173,37 @@ class UndoPlan:
         )
 
     def describe_kept(self) -> list[Notice]:
-        counts = {
-            _("changed by somebody since, and left as they are: {count}"): self.kept_count,
-            _("proposals that are no longer open: {count}"): self._answered_count,
-        }
-        return [Notice(text.format(count=count)) for text, count in counts.items() if count]
+        """Name all that is not taken back."""
+        notices = describe_kept_records(self.kept, _("Record {id} is not taken back, or not wholly."))
+        return [*notices, *name_remaining_updates(self._session, self._reader, self.retracted)]
 
-    def show(self) -> None:
+    def list_counts(self, *, with_records: bool) -> Iterator[Notice]:
+        """Whoever gets a review finds the records among its changes, and needs them no second time."""
         session, reader = self._session, self._reader
         parts = {
             _("records to retract: {count}"): describe_gone(session, reader, self.retracted),
             _("corrections to take back: {count}"): [*self.reverted.values()],
             _("records to restore: {count}"): describe_gone(session, reader, self.restored),
             _("proposals to withdraw: {count}"): describe_gone(session, reader, self.withdrawn),
+            _("accepted proposals, for which the old values are proposed: {count}"): [*self.proposed.values()],
         }
         for heading, rows in parts.items():
-            for notice in list_rows(heading, rows):
-                notify(notice)
+            yield from islice(list_rows(heading, rows), None if with_records else 1)
         restored_facts = reader.list_facts(self.restored)
-        revived = warn_of_restored_alerts(sum(facts.target.type == "alert" for facts in restored_facts))
-        for warning in (*self.describe_kept(), *warn_before_undo(session, reader, self.retracted), *revived):
-            notify(warning)
+        yield from warn_of_restored_alerts(sum(facts.target.type == "alert" for facts in restored_facts))
+        yield from self.describe_kept()
 
-    def sign(self) -> None:
-        write_steps(self._session, self._reader, self._steps)
+    def to_large_plan(self, question: str) -> LargePlan:
+        """An import's undo names the targets that its source gave. A change to many records has named its alerts."""
+        names = CommandNames(targets=None if self._edition else (), takes_back=True)
+        counts = [*self.list_counts(with_records=not self._session.is_answering)]
+        shown = Presentation(confirms=True, question=ReviewQuestion(question), counts=counts)
+        return LargePlan(
+            self._session,
+            lambda: read_steps_in_parts(self._session, self._reader, self.steps, names),
+            WriteBatch(shown),
+        )
 
 
-def _is_edit(step: HistoryRow) -> bool:
-    """Return whether a step is a correction that no import has signed."""
-    return step["step"] in ("amend", "accept") and all(
-        change["field"] != "import_edition" for change in step["changes"]
-    )
+def _differs_from_row(facts: RecordFacts) -> bool:
+    return row_content(facts.values) != facts.imported

@@ -91,14 +91,8 @@ def describe_updated_alerts(gone: Mapping[bytes, str], changed: Mapping[bytes, s
     ]
 
 
-def warn_before_undo(session: Session, reader: RecordReader, records: Sequence[bytes]) -> list[Notice]:
-    """Name the officers' targets that end if these imported records are retracted, and their updates that do not."""
-    alerts = {facts.record: facts for facts in reader.list_touched(records) if facts.target.type == "alert"}
-    text = _("An officer has added a target to alert {id}. That will no longer be wanted either.")
-    notices = [
-        Notice(text.format(id=facts.target.short), command=f"hamkor show {facts.target.short}", is_alarm=True)
-        for facts in alerts.values()
-        if has_added_target(facts)
-    ]
+def name_remaining_updates(session: Session, reader: RecordReader, records: Sequence[bytes]) -> list[Notice]:
+    """Name the officers' updates that stay in force although these imported records are retracted."""
+    alerts = [facts.record for facts in reader.list_touched(records) if facts.target.type == "alert"]
     with session.node() as node:
-        return [*notices, *map(describe_remaining_update, find_updates_in_force(session, node, [*alerts]).values())]
+        return [*map(describe_remaining_update, find_updates_in_force(session, node, alerts).values())]

@@ -15,7 +15,7 @@ from node.api.request import send
 from node.app.core.interaction import QuestionKind, notify
 from node.app.core.session import Session
 from node.app.writing.change import RecordChange
-from node.app.writing.ended_alerts import list_end_steps, may_end, plan_ends
+from node.app.writing.ended_alerts import find_latest_update, list_end_steps, may_end, plan_ends
 from node.app.writing.findings import RuleFinding
 from node.app.writing.read import with_assigned
 from node.app.writing.returning import ask_what_returns
@@ -30,11 +30,11 @@ from protocol.field_meanings import texts_holding
 from protocol.limits import NEVER_MS
 lazy from ledger.search.language.target_doubts import denies_target
 lazy from ledger.search.language.target_parts import split_targets
-lazy from ledger.search.language.targets import list_dropped_targets, list_untargeted_plates
+lazy from ledger.search.language.targets import list_untargeted_plates
 lazy from ledger.search.wanted_list import is_meant_target
+lazy from node.app.writing.gate.kept_targets import keep_earlier_targets
 lazy from node.app.writing.other_targets import offer_other_names
 lazy from node.app.writing.rules import replaced_alert, sighting
-lazy from node.app.writing.rules.replaced_alert import find_latest_update
 lazy from node.app.writing.rules.sighting import complete_sighting, name_untold_alerts, redirect_sighting
 lazy from node.app.writing.text_targets import follow_text
 lazy from node.text.targets import describe_target
@@ -60,15 +60,15 @@ class AlertRules(AddressedRules):
         if change.target is not None and change.target.end_cause and change.step != "sighting":
             yield from replaced_alert.check_remark(self.session, change, change.target)
             yield from replaced_alert.check_mark(self.session, change, change.target)
-        if change.target is not None and change.assigned and not (change.target.is_masked or change.is_restored):
+        if change.target is not None and change.assigned and not change.target.is_masked:
             yield from self._check_correction(change, change.target)
-        if not (change.step or change.is_imported or change.position):
+        if not change.step:
             yield from self._check_sequel(change)
         if change.assigned.get("targets"):
-            is_row = change.is_imported or change.position  # of the many rows of a file, only a doubt is named
             findings = explain_targets(set(names(change.before.get("targets"))), names(change.assigned["targets"]))
-            yield from (finding for finding in findings if finding.kind or not is_row)
-        if change.is_imported and (plates := _list_unlisted_plates(change)):
+            # Of the many rows of a file, only a doubt is named.
+            yield from (finding for finding in findings if finding.kind or not change.position)
+        if change.position and (plates := _list_unlisted_plates(change)):
             yield RuleFinding(Notice(_describe_unlisted_plates(plates), kind="target"))
 
     def _check_signal(self, step: RecordChange, alert: Target) -> Iterator[RuleFinding]:
@@ -97,13 +97,11 @@ class AlertRules(AddressedRules):
                 yield RuleFinding(
                     Notice(text, is_alarm=True, kind="not_in_force"), QuestionKind.NOT_WANTED, _("Send it?")
                 )
-            elif link["relation"] == "updates" and not earlier.values.get("targets"):
-                yield from _warn_of_dropped_targets(earlier, change)
-                yield from _warn_of_first_targets(change.fields)
 
     def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
         """Fill in a sighting, and offer a new alert what its text names and the other names of its people."""
         changes = [self._with_named_targets(self._fill_in(change)) for change in super().complete(changes)]
+        changes = [keep_earlier_targets(self.session, one) if _is_update(one) else one for one in changes]
         changes = [self._with_other_names(change) for change in changes]
         if stops := [change for change in changes if change.fields.get("outcome") == "stopped"]:
             for notice in name_untold_alerts(self.session, stops):
@@ -147,12 +145,12 @@ class AlertRules(AddressedRules):
             is_settled = not (target.is_masked or target.cause or "targets" in target.conflicting)
             is_altered = change.step == "amend" and change.alters(*_TEXT_FIELDS, "targets")
             can_follow = is_settled and is_altered and change.after.get("kind") != "cancel"
-        if change.is_imported or change.position or not can_follow:
+        if change.position or not can_follow:
             return change
         return follow_text(self.session, change, change.before)
 
     def _with_other_names(self, change: RecordChange) -> RecordChange:
-        is_typed = not (change.step or change.is_imported or change.position)
+        is_typed = not (change.step or change.position)
         may_want_person = any(_PART_OF_NAME.search(text) for text in names(change.fields.get("targets")))
         if not (is_typed and may_want_person) or change.fields.get("kind") == "cancel":
             return change
@@ -163,8 +161,6 @@ class AlertRules(AddressedRules):
         return [] if not change.step and change.after.get("kind") != "alert" else super().list_new_addressees(change)
 
     def _check_correction(self, change: RecordChange, target: Target) -> Iterator[RuleFinding]:
-        if not change.before.get("targets"):
-            yield from _warn_of_first_targets(change.after)
         ends_ms = expiry_ms("alert", change.after)
         cause = target.cause.removeprefix("expired") or ("expired" if ends_ms and ends_ms <= self.now_ms else "")
         if change.alters("handling"):  # it may move the review day, so `follow_up` looks at the result
@@ -218,15 +214,15 @@ class AlertRules(AddressedRules):
             target, is_restored = change.target, change.step == "retract" and "undo" in change.fields
             if target is not None and is_restored and target.end_cause:
                 yield stays_ended_notice(target.record.hex())
-            elif target is not None and (is_restored or change.step == "review") and not change.is_imported:
+            elif target is not None and (is_restored or change.step == "review") and not change.position:
                 yield from warn_if_not_in_force(self.session, target.record.hex())
             elif target is not None and self._weakens(change, target):  # a person may expect those alerts to return
                 yield from map(stays_ended_notice, target.follows)
-            if target is not None and change.step == "retract" and not (is_restored or change.is_imported):
+            if target is not None and change.is_retraction:
                 yield from _name_remaining_update(target)
-            if target is not None and change.alters("handling") and not change.is_imported:
+            if target is not None and change.alters("handling") and not change.position:
                 yield from self._describe_moved_review(target)
-            if not change.is_imported:  # an import says so in `check`, with the row
+            if not change.position:  # otherwise it is said in `check`, with the row
                 yield from _warn_of_unlisted_plates(change, target.short if target else entry_id.hex()[:7])
 
     def _describe_moved_review(self, before: Target) -> Iterator[Notice]:
@@ -236,6 +232,10 @@ class AlertRules(AddressedRules):
         yield from (warnings := warn_if_not_in_force(self.session, before.record.hex()))
         if before.cause and not warnings:
             yield Notice(_("With this, alert {id} is in force again.").format(id=before.short), is_alarm=True)
+
+
+def _is_update(change: RecordChange) -> bool:
+    return not change.step and change.fields.get("kind") == "update"
 
 
 def _list_unlisted_plates(change: RecordChange) -> list[str]:
@@ -269,23 +269,6 @@ def _check_cancelled_targets(session: Session, alert: Target, named: Sequence[st
         yield RuleFinding.refusal(
             UsageError("a cancellation ends all targets of alert {id}", id=latest.short, hint=hint)
         )
-
-
-def _warn_of_dropped_targets(earlier: Target, update: RecordChange) -> Iterator[RuleFinding]:
-    """An alert without targets wants what its text names, and an update replaces that text."""
-    new_text = "; ".join([_join_texts(update.fields), *names(update.fields.get("targets"))])
-    if dropped := list_dropped_targets(_join_texts(earlier.values), new_text):
-        text = _("{numbers}: no longer wanted after this update, because only the earlier text names that.")
-        notice = Notice(text.format(numbers=", ".join(dropped)), is_alarm=True, kind="target")
-        yield RuleFinding(notice, QuestionKind.NOT_WANTED, _("Send it?"))
-
-
-def _warn_of_first_targets(alert: Mapping[str, Value]) -> Iterator[RuleFinding]:
-    """An alert that gets its first target no longer wants all that its text names."""
-    targets = names(alert.get("targets"))
-    if targets and (others := list_dropped_targets(_join_texts(alert), "; ".join(targets))):
-        text = _("{names}: only possibly wanted from now on, unless you add that to the targets too.")
-        yield RuleFinding(Notice(text.format(names=", ".join(others)), is_alarm=True, kind="target"))
 
 
 def _name_remaining_update(retracted: Target) -> Iterator[Notice]:

@@ -1,6 +1,6 @@
-"""The rules for writing cases: what is still open in one that is closed, and the steps by which one is handed over."""
+"""The rules for writing cases: the steps by which one is handed over, and what its retraction means."""
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from copy import copy
 from dataclasses import replace
 from functools import cached_property
@@ -13,15 +13,15 @@ from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.calls.rows import TransferRow
 from node.api.incomplete import Coverage
 from node.api.request import send
-from node.app.core.interaction import QuestionKind
 from node.app.core.kept_entries import send_kept_entries
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.writing.addressees import list_units, unknown_unit_errors
-from node.app.writing.change import RecordChange, WriteChanges
+from node.app.writing.change import AgreedSharing, RecordChange, WriteChanges
 from node.app.writing.findings import RuleFinding
 from node.app.writing.read import read_step
 from node.app.writing.rules.common import Rules
+from node.app.writing.shown import notify_once
 from node.app.writing.target import Target
 from node.app.writing.transfer_checks import check_transfer, choose_transfer, describe_answered
 from node.text.case_handovers import describe_loss_of_continuation
@@ -29,20 +29,18 @@ from node.text.coverage import explain_doubts
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.entry import EntryId
-lazy from node.app.case_contents.alerts import find_case_alerts
 lazy from node.app.case_contents.contents import load_case_contents
 lazy from node.app.case_contents.members import is_readable
-lazy from node.app.case_contents.open_items import describe_staying_exhibits, list_open_items
+lazy from node.app.case_contents.open_items import describe_staying_exhibits
 lazy from node.app.sealing.addressee_access import find_shut_out_units
 lazy from node.app.sealing.share import share_as_agreed
 lazy from node.app.writing.case_sharing import offer_case_records
+lazy from node.app.writing.inherited_members import plan_ties
 lazy from node.app.writing.record_readers import ReaderPlanner
 lazy from node.app.writing.takeover import plan_takeover, write_own_case
 
 if TYPE_CHECKING:  # reading a whole case takes much code, which few changes need
-    from node.app.case_contents.contents import CaseContents
     from node.app.writing.takeover import TakeoverPlan
-    from node.client import Node
 
 
 class CaseRules(Rules):
@@ -52,12 +50,13 @@ class CaseRules(Rules):
         super().__init__(session)
         self._cases: dict[EntryId, ShowAnswer] = {}
         self._plans: dict[EntryId, TakeoverPlan] = {}
+        self._sharings: dict[EntryId, list[AgreedSharing]] = {}  # of the records of each case
         self._first_positions: dict[EntryId, str] = {}  # of the step of each case's handover
 
     def check(self, change: RecordChange) -> Iterator[RuleFinding]:
         yield from super().check(change)
         case = change.target
-        if case is None or change.is_imported:
+        if case is None:
             return
         if change.step in CASE_HANDOVER_STEPS:
             yield from self._check_handover(change, case)
@@ -65,20 +64,6 @@ class CaseRules(Rules):
             self._check_source_link(change, case)
         elif change.step == "retract" and case.agency == self.agency:
             yield from self._check_retraction(change, case)
-        elif change.assigned.get("status") == "closed" and change.alters("status"):
-            yield from self._check_closing(case)
-
-    def _check_closing(self, case: Target) -> Iterator[RuleFinding]:
-        items, doubts = self._read_contents(
-            case, lambda reading, node, contents: list_open_items(contents, find_case_alerts(reading, node, contents))
-        )
-        yield from map(RuleFinding, doubts)
-        if items:
-            lines = (item.text for item in reversed(items))  # the most pressing stands next to the question
-            question = _("These items are still open. Conclude the case anyway?")
-            yield RuleFinding(
-                Notice("\n".join(lines), is_alarm=True, kind="still_open"), QuestionKind.OPEN_ITEMS, question
-            )
 
     def _check_handover(self, step: RecordChange, case: Target) -> Iterator[RuleFinding]:
         if self._first_positions.setdefault(case.record, step.position) != step.position:
@@ -103,12 +88,16 @@ class CaseRules(Rules):
             yield RuleFinding(Notice(text.format(count=plan.unreadable_count), is_alarm=True, kind="cannot_read"))
 
     def _list_staying_exhibits(self, case: Target, unit: str) -> Iterator[RuleFinding]:
-        exhibits, doubts = self._read_contents(
-            case, lambda _reading, _node, contents: contents.list_exhibits_not_at(unit)
-        )
+        reading = copy(self.session)
+        reading.coverage = Coverage()  # what it leaves out is said now, to a program too, and not after signing
+        with open_reading(reading) as node:
+            row = send(node, ShowRequest(prefix=case.record.hex(), **reading.purpose()))
+            exhibits = (
+                load_case_contents(reading, node, row).list_exhibits_not_at(unit) if row and is_readable(row) else []
+            )
         if exhibits:
             yield RuleFinding(describe_staying_exhibits(exhibits))
-        yield from map(RuleFinding, doubts)
+        yield from map(RuleFinding, explain_doubts(reading.coverage))
 
     def _check_source_link(self, link: RecordChange, case: Target) -> None:
         """Without that link, the limits of the first agency would no longer apply."""
@@ -153,10 +142,23 @@ class CaseRules(Rules):
         audiences = case.mine.opened.list_compartments(case.record)
         return find_shut_out_units(case.mine.sealed, audiences, [str(step.fields["to"])])
 
+    def with_companions(self, change: RecordChange) -> RecordChange:
+        if change.target is not None and (change.step == TRANSFER or change.told):
+            self._sharings[change.target.record] = self._offer_records(change, change.target)
+        return super().with_companions(change)
+
+    def list_earlier_steps(self, change: RecordChange) -> Sequence[RecordChange]:
+        """Before a case is hidden from other agencies, a case that continues it gets ties of its own to its records."""
+        if change.target is None or not change.fields.get("hide"):
+            return ()
+        ties, notices = plan_ties(self.session, [change.target.record.hex()], has_sealed=True)
+        notify_once(self.session, notices)
+        return ties
+
     def prepare(self, change: RecordChange, write: WriteChanges) -> RecordChange:
         case = change.target
-        if case is not None and (change.step == TRANSFER or change.told):
-            self._share_records(change, case)
+        for sharing in self._sharings.pop(case.record, ()) if case else ():
+            share_as_agreed(self.session, *sharing)
         if case is None or change.step not in ANSWERS:
             return change
         transfer = self._choose_transfer(change, case)
@@ -166,13 +168,12 @@ class CaseRules(Rules):
         answer = read_step(self.session, case, change.step, fields, case.refs((), transfer["id"]))
         return replace(change, fields=answer.fields, draft=answer.draft)
 
-    def _share_records(self, change: RecordChange, case: Target) -> None:
+    def _offer_records(self, change: RecordChange, case: Target) -> list[AgreedSharing]:
         """Offer a case's sealed records to the unit that is to take it over, and to its new readers."""
         audiences = [*change.told]
         if change.step == TRANSFER:
             audiences.append(ReaderPlanner(self.session).define([str(change.fields["to"])]))
-        for sharing in offer_case_records(self.session, case.record, audiences):
-            share_as_agreed(self.session, *sharing)
+        return offer_case_records(self.session, case.record, audiences)
 
     def list_addressees(self, change: RecordChange) -> Iterable[str]:
         if change.step == TRANSFER:
@@ -203,17 +204,6 @@ class CaseRules(Rules):
             assert row is not None, "a target is on the node"
             self._cases[case.record] = row
         return self._cases[case.record]
-
-    def _read_contents[Item](
-        self, case: Target, select: "Callable[[Session, Node, CaseContents], list[Item]]"
-    ) -> tuple[list[Item], list[Notice]]:
-        """Return what `select` finds in a case, unless that is masked, and the reasons to doubt that this is all."""
-        reading = copy(self.session)
-        reading.coverage = Coverage()  # what it leaves out is said now, to a program too, and not after signing
-        with open_reading(reading) as node:
-            row = send(node, ShowRequest(prefix=case.record.hex(), **reading.purpose()))
-            items = select(reading, node, load_case_contents(reading, node, row)) if row and is_readable(row) else []
-        return items, [*explain_doubts(reading.coverage)]
 
     @cached_property
     def _existing_units(self) -> list[str]:

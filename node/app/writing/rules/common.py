@@ -1,6 +1,7 @@
 """The rules for writing that hold for records of every type, and the methods with which a type adds its own."""
 
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 from shlex import quote
 from typing import Final
 
@@ -51,21 +52,25 @@ class Rules:
 
     def check(self, change: RecordChange) -> Iterator[RuleFinding]:
         """Yield what is wrong or doubtful about the record that would result."""
-        if (name := _END_FIELDS.get(change.type)) and change.alters(name) and not change.is_imported:
+        if (name := _END_FIELDS.get(change.type)) and change.alters(name):
             ends_ms = time_ms(change.after.get(name))
             if ends_ms is not None and ends_ms <= self.now_ms:
                 error = UsageError(
                     "{field}: {time} has already passed", field=label(name), time=value_text(change.after[name])
                 )
-                is_useless = change.type == "alert" and not change.step and change.after.get("kind") != "cancel"
-                yield RuleFinding.refusal(error) if is_useless else RuleFinding(notice_of(error))
-        if change.assigned and not change.is_imported:  # an import asks about its cells, by their lines
+                is_useless = (
+                    change.type == "alert" and change.after.get("kind") != "cancel" and not change.names.takes_back
+                )
+                if is_useless:
+                    yield RuleFinding.refusal(error)
+                elif not change.position:  # an old register is full of them
+                    yield RuleFinding(notice_of(error))
+        if change.assigned and not change.names.takes_back:
             for kind, text in self._doubts.describe(change.after, change.before):
                 yield RuleFinding(Notice(text, is_alarm=True), kind)
         if change.target is not None:
             yield from self._check_step(change, change.target)
-        if not change.is_imported:
-            yield from map(RuleFinding.refusal, check_new_links(self.session, change))
+        yield from map(RuleFinding.refusal, check_new_links(self.session, change))
 
     def _check_step(self, change: RecordChange, target: Target) -> Iterator[RuleFinding]:
         if not change.is_sealed:
@@ -78,7 +83,7 @@ class Rules:
             yield from map(RuleFinding.refusal, check_withdrawal(target, self.agency))
         yield from map(RuleFinding, check_answer(change, target, self.now_ms))
         may_move_review = target.cause == "unreviewed" and change.alters("handling")
-        if change.assigned and target.cause not in ("", "expired") and not (may_move_review or change.is_restored):
+        if change.assigned and target.cause not in ("", "expired") and not may_move_review:
             text = _("{id} is {state}, and a correction does not change that")
             kind: NoticeKind = "not_in_force" if target.type == "alert" else ""
             yield RuleFinding(Notice(text.format(id=target.short, state=target.state), kind=kind))
@@ -167,13 +172,18 @@ class Rules:
         """Return those whom a step on a sealed record newly addresses, although they cannot read the record."""
         return ()
 
-    def prepare(self, change: RecordChange, write: WriteChanges) -> RecordChange:
-        """Sign what a change depends on, and return the change that names it. Nobody is asked anything after this."""
-        return change
+    def with_companions(self, change: RecordChange) -> RecordChange:
+        """Return a change with the `earlier` steps that it needs, and with all else that is agreed to go with it."""
+        earlier = self.list_earlier_steps(change)
+        return replace(change, earlier=[*change.earlier, *earlier]) if earlier else change
 
     def list_earlier_steps(self, change: RecordChange) -> Sequence[RecordChange]:
         """Return the steps that must be signed before a change, so that it changes nothing else."""
         return ()
+
+    def prepare(self, change: RecordChange, write: WriteChanges) -> RecordChange:
+        """Sign what a change depends on, and return the change that names it. It follows the review."""
+        return change
 
     def list_addressees(self, change: RecordChange) -> Iterable[str]:
         """Return the units that a change must reach to count as sent."""

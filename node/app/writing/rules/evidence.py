@@ -77,7 +77,7 @@ class ExhibitRules(Rules):
             yield from doubt_large_changes(change)
         if change.target is not None and change.before.get("record") and change.alters("record"):
             yield from self._warn_of_untied_results(change.target)
-        is_single = not (change.position or change.is_imported)  # each row of a file would cost a reading
+        is_single = not change.position  # each row of a file would cost a reading
         if is_single and change.alters("record"):
             yield from self._check_source(change.after.get("record"))
         is_compared = is_single and change.alters("net_mass_g", "record")

@@ -1,15 +1,12 @@
-"""The rules for writing persons: a new one is compared with those on record, and no tie ends unseen."""
+"""The rules for writing persons: a new one is compared with those on record."""
 
 from collections.abc import Iterator, Sequence
 
 from keys.errors import HamkorError
-from node.app.core.interaction import QuestionKind, YesOrNo
 from node.app.reading.discreet_search import open_search_for_writing
 from node.app.reading.linked import load_linked
-from node.app.subjects.ending_ties import describe_ending_ties
 from node.app.subjects.likely_pairs import LikelyPair, describe_person_record, find_likely_twins
 from node.app.writing.change import RecordChange
-from node.app.writing.findings import RuleFinding
 from node.app.writing.rules.common import Rules
 from node.text.cut_list import cut_list
 from node.text.i18n import _
@@ -19,16 +16,6 @@ from protocol.entry import EntryId
 
 
 class PersonRules(Rules):
-    def check(self, change: RecordChange) -> Iterator[RuleFinding]:
-        yield from super().check(change)
-        target = change.target
-        is_retraction = change.step == "retract" and "undo" not in change.fields and not change.is_imported
-        if target is None or not is_retraction or target.agency != self.agency:
-            return
-        for notice in describe_ending_ties(self.session, [target.record.hex()], has_sealed=target.mine is not None):
-            kind = QuestionKind.ENDED_TIE if notice.records else None
-            yield RuleFinding(notice, kind, YesOrNo(_("Retract it?"), _("Retract the record")))
-
     def follow_up(self, signed: Sequence[tuple[RecordChange, EntryId]]) -> Iterator[Notice]:
         yield from super().follow_up(signed)
         added = [(change, id_) for change, id_ in signed if not change.step and not change.is_imported]

@@ -2,17 +2,13 @@
 
 from collections.abc import Iterator
 
-from keys.errors import BusyError, HamkorError, IndexBehindError, StorageError
 from ledger.records.handling import handling_level, is_weaker
-from node.api.calls.states import StatesRequest
-from node.api.request import send
-from node.api.row_state import list_update_ids
 from node.app.core.interaction import QuestionKind
 from node.app.core.session import Session
-from node.app.reading.reader import open_reading
 from node.app.writing.change import RecordChange
+from node.app.writing.ended_alerts import find_latest_update
 from node.app.writing.findings import RuleFinding
-from node.app.writing.target import Target, target_of
+from node.app.writing.target import Target
 from node.text.i18n import _
 from node.text.notices import Notice
 
@@ -43,27 +39,3 @@ def warn_of_unmarked_update(mark: str, update: Target) -> Iterator[Notice]:
 
 def is_protected_alike(alert: Target, update: Target) -> bool:
     return (alert.marked, alert.audiences) == (update.marked, update.audiences)
-
-
-def find_latest_update(session: Session, alert: Target) -> Target | None:
-    """Return the last update of a replaced alert that the officer can read. This logs no reading of a marked one."""
-    latest, passed = alert, set[str]()
-    while latest.end_cause:
-        successor_id = _find_update_id(session, latest)
-        if not successor_id or successor_id in passed:
-            break
-        passed.add(successor_id)
-        try:
-            latest = target_of(session, successor_id, "alert")
-        except BusyError, IndexBehindError, StorageError:
-            raise
-        except HamkorError:  # it was erased, or this officer cannot read it
-            break
-    return None if latest is alert else latest
-
-
-def _find_update_id(session: Session, alert: Target) -> str:
-    session.signer(session.key[0])  # signing needs the key anyway, and a locked one would miss a sealed update
-    with open_reading(session) as node:
-        rows = send(node, StatesRequest(records=[alert.record]))["rows"]
-    return next((update_id for row in rows for update_id in list_update_ids(row)), "")

@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 class RequestRules(AddressedRules):
     def check(self, change: RecordChange) -> Iterator[RuleFinding]:
         yield from super().check(change)
-        if _names_new_officer(change) and not change.is_imported:
+        if _names_new_officer(change):
             yield from self._check_officer(change)
         if change.target is not None and change.step == "reply":
             yield from self._check_reply(change, change.target)
@@ -78,7 +78,7 @@ class RequestRules(AddressedRules):
     def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
         completed = [*map(self._name_replaced, super().complete(changes))]
         match changes:
-            case [change] if change.target and change.target.agency == self.agency and not change.is_imported:
+            case [change] if change.target and change.target.agency == self.agency and not change.position:
                 completed += offer_for_sister_tasks(self.session, change, change.target)
         return completed
 

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Final
 
 from ledger.records.document import LINK
 from ledger.records.field_values import time_ms
-from ledger.records.handling import handling_level, is_weaker
 from ledger.records.seized_items import FIGURE_FIELDS
 from node.app.core.interaction import QuestionKind
 from node.app.writing.change import RecordChange
@@ -24,7 +23,6 @@ from protocol.zone import local
 lazy from node.app.case_contents.exhibits import find_own_exhibits
 lazy from node.app.reading.reader import ReadingNode, open_reading
 lazy from node.app.writing.duplicates import TwinCheck
-lazy from node.app.writing.exhibit_protection import offer_to_mark_exhibits
 lazy from node.app.writing.joint_reports import load_linked_reports
 lazy from node.app.writing.second_reports import may_carry_over, not_counted_notice, offer_proposal
 
@@ -43,23 +41,13 @@ class SeizureRules(Rules):
         yield from self._doubt_future_time(change)
         if change.target is None or self.session.purpose() or not change.target.marked:
             yield from doubt_repeated_lots(change)
-        is_retraction = change.step == "retract" and "undo" not in change.fields
-        if change.target is not None and is_retraction and not change.is_among_many:
-            yield from self._warn_of_exhibits(change.target.record.hex())
         if change.target is not None and (self.session.purpose() or not change.target.marked):
             yield from doubt_large_changes(change)
             yield from note_stated_masses(change)
-            if not change.is_imported and _list_substances(change.before) - _list_substances(change.after):
+            if not change.position and _list_substances(change.before) - _list_substances(change.after):
                 yield from self._ask_to_check_exhibits(change.target.record.hex())
             if (counted := self._find_counted_instead(change)) is not None:
                 yield RuleFinding(not_counted_notice(change, counted))
-
-    def _warn_of_exhibits(self, seizure_id: str) -> Iterator[RuleFinding]:
-        """A second report of one seizure is often retracted, and its exhibits then belong to the other."""
-        text = _("Exhibit {id} names this seizure. Its results are shown with no other, until you correct that.")
-        for row in self._find_exhibits(seizure_id):
-            command = f"hamkor fix {row['short']} record=SEIZURE"
-            yield RuleFinding(Notice(text.format(id=row["short"]), command=command, is_alarm=True, kind="custody"))
 
     def _ask_to_check_exhibits(self, seizure_id: str) -> Iterator[RuleFinding]:
         """The form of an exhibit proposes its seizure's drug. What lies in the bag is for its holder to say."""
@@ -94,22 +82,13 @@ class SeizureRules(Rules):
                 completed[index] = replace(change, fields=fields, after=fields, draft=draft)
             elif isinstance(links, list) and isinstance(links[-1], dict):
                 completed.append(read_step(self.session, change.target, "link", links[-1]))
-        return completed + self._offer_proposals(changes) + self._offer_marks(changes)
-
-    def _offer_marks(self, changes: Sequence[RecordChange]) -> list[RecordChange]:
-        """Return the corrections that give the exhibits the stricter marks of their seizures."""
-        corrections = []
-        for change in changes:
-            target, mark = change.target, handling_level(change.assigned.get("handling"))
-            if target is not None and target.agency == self.agency and is_weaker(target.marked, mark):
-                corrections += offer_to_mark_exhibits(self.session, change, target)
-        return corrections
+        return completed + self._offer_proposals(changes)
 
     def _offer_proposals(self, changes: Sequence[RecordChange]) -> list[RecordChange]:
         """Return the corrections that the person wants to repeat in the reports from which the seizures are counted."""
         session, proposals = self.session, list[RecordChange]()
         for change in changes:
-            if not change.is_among_many and (counted := self._find_counted_instead(change)) is not None:
+            if not change.position and (counted := self._find_counted_instead(change)) is not None:
                 proposals += offer_proposal(session, change, counted) if may_carry_over(change, counted) else []
         return proposals
 
@@ -118,7 +97,7 @@ class SeizureRules(Rules):
         target = change.target
         if target is None or target.agency != self.agency or not change.alters(*FIGURE_FIELDS):
             return None
-        if change.is_among_many and not any(slot.startswith(LINK) for slot in target.members or ()):
+        if change.position and not any(slot.startswith(LINK) for slot in target.members or ()):
             return None  # most rows of a table would cost a needless request
         linked = self._load_linked(target)
         counted = linked.counted_for(target.record) if target.record in linked.reports else None
@@ -142,7 +121,7 @@ class SeizureRules(Rules):
             return False
         if change.target is None:
             return True
-        return change.target.agency == self.agency and not change.is_among_many and change.alters(*_COMPARED_FIELDS)
+        return change.target.agency == self.agency and not change.position and change.alters(*_COMPARED_FIELDS)
 
     @cached_property
     def _twin_check(self) -> "TwinCheck":

@@ -16,9 +16,10 @@ from node.app.reading.discreet_search import open_search_for_writing
 from node.app.subjects.identity import read_subject
 from node.app.subjects.wanted import load_wanted
 from node.app.writing.change import RecordChange
+from node.app.writing.ended_alerts import find_latest_update
 from node.app.writing.findings import RuleFinding
 from node.app.writing.read import read_step
-from node.app.writing.rules.replaced_alert import find_latest_update, is_protected_alike
+from node.app.writing.rules.replaced_alert import is_protected_alike
 from node.app.writing.target import Target, target_of
 from node.text.i18n import _
 from node.text.labels import label, value_text

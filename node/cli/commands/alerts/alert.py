@@ -72,6 +72,13 @@ def declare(parser: Parser) -> None:
     sub.add_argument("--headline")
     sub.add_argument("--status", choices=("actual", "exercise", "test"))
     sub.add_argument("--target", action="append", default=[], metavar="TEXT", help=_("a plate, phone or name"))
+    sub.add_argument(
+        "--drop-target",
+        action="append",
+        default=[],
+        metavar="TEXT",
+        help=_("with --update: end the search for this target"),
+    )
     sub.add_argument("--until", metavar="TIME", help=_("when the alert expires: tomorrow, 2 days, a date or a time"))
     one_of = sub.add_mutually_exclusive_group()
     one_of.add_argument("--update", metavar="ID", help=_("replace this alert; what you do not give stays as it is"))
@@ -132,6 +139,7 @@ def alert_send(
     headline: str | None,
     status: str | None,
     target: list[str],
+    drop_target: list[str],
     until: str | None,
     update: str | None,
     cancel: str | None,
@@ -141,6 +149,8 @@ def alert_send(
     """Alert units, or with --update or --cancel replace or end an earlier alert."""
     if session.hit not in ("", "auto") and (update or cancel or not sealed):
         raise UsageError("--hit and --silent need a new alert with --sealed; to watch any target: hamkor hit --keep")
+    if drop_target and not update:
+        raise UsageError("--drop-target needs --update")
     return send_alert(
         session,
         joined_words(instruction),
@@ -148,6 +158,7 @@ def alert_send(
         to=to,
         replaces=update,
         cancels=cancel,
+        dropped=drop_target,
         fields=option_fields(fields, headline=headline, status=status, valid_until=until, targets=[*target]),
     )
 

@@ -14,7 +14,7 @@ from node.api.request import send
 from node.app.admin.acts import sign_acts, unlock_certifier
 from node.app.admin.certify import draft_certificates, find_needed
 from node.app.core.files import numbered_paths, write_new
-from node.app.core.interaction import agreed, can_ask
+from node.app.core.interaction import agreed, can_ask, new_action
 from node.app.enrolment.invitation import invitation_of, own_addresses, own_hosts
 from node.app.enrolment.new_home import import_invitation
 from node.cli.commands.enrol.key_cards import card_text
@@ -65,7 +65,7 @@ def invite_by_code(session: TerminalSession, home: Home, *, key: Path | None, fo
     card = decode_card_file(delivery["file"])
     is_new_node = not status and card.rank == "node" and certifier is not None and certifier.agency == card.agency
     if is_new_node and session.is_answering:
-        with suppress(EOFError, KeyboardInterrupt):  # the node stays certified
+        with suppress(EOFError, KeyboardInterrupt), new_action():  # the node stays certified
             if agreed(_("Stay on the telephone. Create a second code, for an officer's key?")):
                 invite_by_code(session, home, key=key, for_officer=True)
     return status

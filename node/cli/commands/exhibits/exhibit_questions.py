@@ -9,7 +9,7 @@ from node.api.calls.records import RecordRequest
 from node.api.request import send
 from node.api.row_duties import pending_gives
 from node.app.case_contents.exhibit_condition import ExhibitCondition
-from node.app.core.interaction import Unranked, agreed, can_ask, choose
+from node.app.core.interaction import Unranked, agreed, can_ask, choose, new_action
 from node.app.core.results import WriteResult
 from node.app.exhibits.exhibits import can_give, list_exhibits, list_gives_to_call_off, takeable_gives
 from node.app.forms.defaults import other_units
@@ -76,7 +76,8 @@ def choose_exhibit(session: TerminalSession, id_: str | None, *, giving: bool) -
         note(_("Your unit holds no exhibit from this seizure.") if seizure else _("Your unit holds no exhibit."))
     else:
         raise UsageError("no exhibit is waiting for your unit; to see all exhibits: hamkor evidence list")
-    registered = register_exhibit(session, seizure) if offered or agreed(_("Register one now?")) else None
+    with new_action():  # the handover that follows has questions of its own
+        registered = register_exhibit(session, seizure) if offered or agreed(_("Register one now?")) else None
     if not isinstance(registered, WriteResult) or not registered.ids:
         raise UsageError("nothing was handed over")
     print_ids(session, registered)

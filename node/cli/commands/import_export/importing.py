@@ -13,8 +13,9 @@ from keys.errors import LocalError, UsageError
 from keys.paths import is_file
 from keys.translatable import translatable
 from node.app.tables.column_maps import written_map
-from node.app.tables.editions import UndoneEdition, list_editions, undo_edition
+from node.app.tables.editions import UndoneEdition, undo_edition
 from node.app.tables.import_file import import_records
+from node.app.tables.importing.edition_list import list_editions
 from node.app.tables.importing.options import ImportOptions, ImportResult, PlannedRow
 from node.cli.terminal.output import note, print_json, say
 from node.cli.terminal.prompter import print_notices

@@ -18,7 +18,7 @@ def add_question(parser: ArgumentParser) -> None:
     add_text(parser, "question", text=_("the units, separated by commas, unless --to names them; then the question"))
     parser.add_argument("--to", action=Each, metavar="UNIT,...", help=_("one or more units, separated by commas"))
     urgency = parser.add_mutually_exclusive_group()
-    urgency.add_argument("--urgency", choices=("urgent", "normal", "routine"), default="normal")
+    urgency.add_argument("--urgency", choices=("urgent", "normal", "routine"))
     urgency.add_argument("--urgent", action="store_true", help=_("ask for an answer within 8 hours instead of 3 days"))
     parser.add_argument("--officer", metavar="NAME", help=_("the officer of that unit for whom it is meant"))
     parser.add_argument("--purpose")
@@ -32,7 +32,7 @@ def ask(
     *,
     question: list[str],
     to: list[str] | None = None,
-    urgency: str = "normal",
+    urgency: str | None = None,
     urgent: bool = False,
     officer: str | None = None,
     purpose: str | None = None,

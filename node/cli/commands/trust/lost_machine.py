@@ -6,7 +6,7 @@ from pathlib import Path
 
 from keys.errors import UsageError
 from ledger.authority.evaluate import Standing
-from node.app.core.interaction import agreed, can_ask
+from node.app.core.interaction import agreed, can_ask, new_action
 from node.app.core.results import WriteResult
 from node.cli.commands.enrol.invite_code import invite_by_code
 from node.cli.terminal.output import alarm, note, say
@@ -62,8 +62,9 @@ def replace_machine(session: TerminalSession, key: Path, closed: Sequence[Standi
         can_invite = has_node and node.running and can_ask() and not session.yes
     if can_invite:
         try:
-            if agreed(_("Is the new machine ready? Create its code now?"), default=False):
-                note(_("Press Ctrl-C to stop waiting; the keys stay revoked."))
-                invite_by_code(session, session.home, key=key)
+            with new_action():
+                if agreed(_("Is the new machine ready? Create its code now?"), default=False):
+                    note(_("Press Ctrl-C to stop waiting; the keys stay revoked."))
+                    invite_by_code(session, session.home, key=key)
         except EOFError, KeyboardInterrupt:
             note("")

@@ -13,7 +13,8 @@ from node.app.core.typed_text import keep_unsigned, kept_until_signed, unsigned
 from node.app.forms.questions import questions_of
 from node.app.records.correct import changed_fields, current_answers, read_form_correction
 from node.app.records.field_edits import read_field_edits
-from node.app.writing.path import preview, show_difference, warn_of_plain_step, write_changes
+from node.app.writing.differences import show_difference, warn_of_plain_step
+from node.app.writing.path import preview, write_changes
 from node.app.writing.protection import Protector
 from node.app.writing.read import read_correction
 from node.app.writing.target import Target, shown_target

@@ -2,7 +2,7 @@
 
 from keys.errors import UsageError
 from node.api.calls.seizures import SeizureQuestionsAnswer
-from node.app.core.interaction import can_ask
+from node.app.core.interaction import can_ask, new_action
 from node.app.core.results import WriteResult
 from node.app.records import links
 from node.app.records.same import answer_person_pairs, declare_same, list_open_person_pairs, show_person_pair
@@ -44,7 +44,9 @@ def same(
         rows = [pair.describe_for_programs() for pair in persons.pairs]
         print_json({**answer, "persons": rows, "more_persons": persons.is_incomplete})
         return status
-    written = _offer_seizures(session, answer) + _offer_persons(session, persons)
+    with new_action():
+        written = _offer_seizures(session, answer)
+    written += _offer_persons(session, persons)
     return written if can_ask() and not status else status
 
 

@@ -26,7 +26,8 @@ def send(town, words="", by="Karimov", at="mia-hq", to="scc-hq"):
 
 
 def follow(town, how, alert, words="Found", by="Karimov", at="mia-hq"):
-    (written,) = town.json(f"alert send --{how} {alert} {words} --yes", by, at)["ids"]
+    allow = "--allow not-wanted" * (how == "update")  # its targets and readers replace the earlier ones
+    (written,) = town.json(f"alert send --{how} {alert} {words} --yes {allow}", by, at)["ids"]
     return written
 
 
@@ -232,13 +233,16 @@ def test_merging_rival_updates_shows_no_marked_target_without_a_purpose(town):
     alert, marked, _plain = update_apart(town, f"Hush --target {OTHER_PLATE}")
     town.ok(f"fix {marked} handling.tlp=AMBER", "Karimov")
     assert OTHER_PLATE not in town.ok(f"alert send --update {alert} Both --yes", "Karimov")
-    assert "no longer wanted" in town.ok(f"alert send --update {alert} --target {PLATE} --yes", "Karimov")
+    said = town.ok(f"alert send --update {alert} --target {PLATE} --yes", "Karimov")
+    assert ("stay wanted: those of the marked alert" in said, OTHER_PLATE in said) == (True, False)
 
 
 def test_marking_a_replaced_alert_says_that_its_updates_are_not_marked(town):
     alert = send(town)
     update = follow(town, "update", alert)
-    assert f"update {update[:7]} does not have the mark" in town.ok(f"fix {alert} handling.tlp=AMBER", "Karimov")
+    assert f"update {update[:7]} does not have the mark" in town.ok(
+        f"fix {alert} handling.tlp=AMBER --allow weaker-mark", "Karimov"
+    )
     assert "does not have the mark" in town.ok(f"alert send --update {alert} Hush --yes", "Karimov")
 
 
@@ -286,9 +290,9 @@ def test_cancellation_by_an_old_id_names_all_that_ends_but_no_marked_target_with
             town.ok(f"fix {alert} handling.tlp={mark}", "Karimov")
         return town.ok(f"alert cancel {alert} Found --yes --allow not-wanted", "Karimov")
 
-    loss = f"no longer be wanted: {PLATE}, {OTHER_PLATE}"
+    loss = f"no longer be wanted: {PLATE}; {OTHER_PLATE}"
     assert loss in cancel_updated_alert()
-    assert "no longer be wanted" not in cancel_updated_alert("AMBER")
+    assert OTHER_PLATE not in cancel_updated_alert("AMBER")
     set_agreed_purpose(monkeypatch, "case 7")
     assert loss in cancel_updated_alert("AMBER")
 
@@ -312,7 +316,9 @@ def test_cancellation_that_names_only_one_of_the_targets_is_refused(town, mark):
 def test_person_who_cancels_is_asked_before_several_targets_end(town):
     alert = send(town, f"--target {OTHER_PLATE}")
     with answering("no"):
-        assert "all of the alert's targets" in "".join(town.run(f"alert cancel {alert} Found", "Karimov")[1:])
+        assert f"no longer be wanted: {PLATE}; {OTHER_PLATE}" in "".join(
+            town.run(f"alert cancel {alert} Found", "Karimov")[1:]
+        )
     assert wanted(town) == [PLATE, OTHER_PLATE]
 
 
@@ -326,7 +332,7 @@ def test_undoing_an_import_first_names_the_work_of_officers_on_its_alerts(town):
     update = follow(town, "update", updated, "Armed", "Saidov")
     with answering("no"):
         said = "".join(town.run("import --undo cars.json", "Karimov")[1:])
-    assert f"added a target to alert {extended[:7]}" in said
+    assert f"Record {extended[:7]} is not taken back" in said
     assert f"does not end the update {update[:7]}" in said
     assert said.count(untouched[:7]) == 1, "only in the plan"
 
@@ -343,8 +349,9 @@ def test_cancellation_or_update_that_names_no_alert_is_refused(town, kind, comma
 def test_erasing_an_update_says_that_the_earlier_alert_is_not_wanted_again(town, protection):
     alert = send(town, protection)
     update = follow(town, "update", alert, f"--target {PLATE} --target {OTHER_PLATE}")
-    said = town.ok(f"erase {update} {ERASE}", "Karimov")
-    assert f"no longer want: {PLATE}, {OTHER_PLATE}" in said
+    assert f"does not name. Will no longer be wanted: {PLATE}." in town.refused(f"erase {update} {ERASE}", "Karimov")
+    said = town.ok(f"erase {update} {ERASE} --allow not-wanted", "Karimov")
+    assert f"no longer be wanted: {PLATE}; {OTHER_PLATE}" in said
     town.ok(re.search(r"stays ended.*hamkor (alert cancel \w+ --undo)", said, re.DOTALL)[1], "Karimov")
     assert [row["id"] for row in town.json(f"find {PLATE}", "Karimov")["hits"] if row.get("wanted")] == [alert]
 

@@ -28,7 +28,7 @@ __all__ = ["town"]
 PLATE = "01A444AA"
 READER = KARIMOV.with_options(why="check", command="show")
 CONFIRMING = KARIMOV.with_options(yes=True)  # he has confirmed the readers beforehand
-ENDS_FOR_OTHERS = "The update is sealed. For all others the alert ends, and its targets are no longer wanted."
+ENDS_FOR_OTHERS = "no longer be wanted for those who cannot read the update"
 INVALID = {"targets": None, "precedence": 7}  # fields that are refused after the text was typed
 
 
@@ -41,7 +41,11 @@ class Typist(Listener):
 
     def ask_text(self, question, initial=""):
         self.questions.append(question)
-        return self.texts.pop(0)
+        return "" if question.startswith("Until when?") else self.texts.pop(0)
+
+    def choose(self, question, options):
+        self.questions.append(question)
+        return 0
 
 
 @dataclass
@@ -114,7 +118,8 @@ def test_program_that_gives_no_text_is_refused(standing):
 
 def test_person_is_asked_for_units_only_for_a_new_alert_and_is_told_how_to_follow_it():
     sent = send(None, person=Typist("scc-hq", "", "Stop"))
-    assert sent.alert.values == ALERT
+    assert sent.alert.values == ALERT | {"precedence": "routine"}
+    assert sent.questions[-3:] == ["How urgent is it?", "Until when? Type nothing if it has no end.", "Send it?"]
     assert sent.notices == [
         "to see who has read it: hamkor alert list",
         f"to cancel it: hamkor alert cancel {sent.id[:7]}",
@@ -206,12 +211,14 @@ def test_update_keeps_an_end_that_is_to_come_but_not_one_that_has_passed():
 
 
 def test_officer_is_warned_whenever_a_sealed_update_ends_a_plain_alert():
-    alert = add_alert()
-    sealed = send("Armed", by=CONFIRMING, replaces=alert, audience=Audience.ADDRESSEES)
-    add_update(alert)  # by a colleague who was apart
-    of_rivals = send("Both", replaces=sealed.id)
-    of_sealed = send("Left", replaces=add_alert(readers=READERS))
-    assert [ENDS_FOR_OTHERS in sent.said for sent in (sealed, of_rivals, of_sealed)] == [True, True, False]
+    alert, allowing = add_alert(targets=["75F301XA"]), CONFIRMING.with_options(yes=True, allowed={"not-wanted"})
+    with pytest.raises(UsageError, match=ENDS_FOR_OTHERS):
+        send("Armed", by=CONFIRMING, replaces=alert, audience=Audience.ADDRESSEES)
+    sealed = send("Armed", by=allowing, replaces=alert, audience=Audience.ADDRESSEES)
+    add_update(alert, targets=["75F301XA"])  # by a colleague who was apart
+    of_rivals = send("Both", by=allowing, replaces=sealed.id)
+    of_sealed = send("Left", replaces=add_alert(readers=READERS, targets=["75F302XA"]))
+    assert [ENDS_FOR_OTHERS in " ".join(sent.said) for sent in (sealed, of_rivals, of_sealed)] == [True, True, False]
     assert TOSHEVA.load(sealed.id).readers is not None
 
 
@@ -221,8 +228,8 @@ def test_officer_is_warned_whenever_a_sealed_update_ends_a_plain_alert():
 def test_cancellation_goes_to_the_units_of_the_whole_chain_and_is_repeated_only_for_further_units():
     first = add_alert(to=["imt-4"])
     middle = add_update(first, to=["scc-hq"])
-    latest = add_update(middle, to=["mia-hq"])
-    with pytest.raises(UsageError, match="also cancels the update"):
+    latest = add_update(middle, to=["mia-hq"], targets=["75F303XA"])
+    with pytest.raises(UsageError, match="no longer be wanted: 75F303XA"):
         send("Found", cancels=middle)
     sent = send("Found", cancels=middle, by=KARIMOV.with_options(allowed={"not-wanted"}))
     assert sent.alert.to == ["scc-hq", "mia-hq", "imt-4"]
@@ -231,7 +238,7 @@ def test_cancellation_goes_to_the_units_of_the_whole_chain_and_is_repeated_only_
     repeated = send("Found", cancels=latest)
     assert (repeated.result.ids, repeated.notices) == ((), [f"{latest[:7]} is cancelled already"])
     forwarded = send("Found", cancels=latest, to=["mia-hq", "imt-4"])
-    assert (forwarded.alert.to, forwarded.said) == (["mia-hq", "imt-4"], ["earlier text: Stop"])
+    assert (forwarded.alert.to, forwarded.said) == (["mia-hq", "imt-4"], ["earlier text: Stop (75F303XA)"])
 
 
 @pytest.mark.medium

@@ -93,7 +93,7 @@ def test_remark_on_a_plain_alert_needs_a_yes_once_a_sealed_update_has_replaced_i
     alert = send("01B901BC")
     town.ok(f"alert send --update {alert} Again --yes", "Tosheva")
     assert KARIMOV.check_step(alert, "comment", text="informer") == []
-    update = town.json(f"alert send --update {alert} --sealed More --yes", "Tosheva")["ids"][0]
+    update = town.json(f"alert send --update {alert} --sealed More --yes --allow not-wanted", "Tosheva")["ids"][0]
     if is_cancelled:
         town.ok(f"alert cancel {update} Found --yes", "Tosheva")
     for step in ("comment", "ack"):
@@ -105,7 +105,9 @@ def test_remark_on_a_plain_alert_needs_a_yes_once_a_sealed_update_has_replaced_i
 
 def test_locked_key_is_opened_before_a_remark_that_may_answer_a_sealed_update(town):
     alert = send("01B902BC")
-    update = town.json(f"alert send --update {alert} --sealed --to sss-hq More --yes", "Tosheva")["ids"][0]
+    update = town.json(f"alert send --update {alert} --sealed --to sss-hq More --yes --allow not-wanted", "Tosheva")[
+        "ids"
+    ][0]
     session = UMAROV.start_session()
     _path, key = session.memory.unlocked.popitem()
     with patch.object(Session, "unlock", return_value=key), pytest.raises(RiskError, match=update[:7]):
@@ -122,7 +124,7 @@ def test_sighting_that_reaches_the_card_of_an_update_is_not_said_to_reach_nobody
 
 def test_file_on_a_replaced_alert_is_warned_of_but_a_sealed_comment_is_not(town):
     alert = send("01B904BC")
-    update = town.json(f"alert send --update {alert} --sealed More --yes", "Tosheva")["ids"][0]
+    update = town.json(f"alert send --update {alert} --sealed More --yes --allow not-wanted", "Tosheva")["ids"][0]
     Path("informer.txt").write_text("Olim")
     assert update[:7] in town.ok(f"attach {alert} informer.txt --allow wider-readers", "Karimov")
     assert update[:7] not in town.ok(f"comment {alert} informer --to mia-hq --yes", "Karimov")
@@ -199,7 +201,9 @@ def test_report_on_a_replaced_alert_names_the_update_that_may_want_another_targe
 
 def test_target_of_a_sealed_update_is_not_published_on_the_plain_alert_even_by_a_script(town):
     alert = send("01B918BC")
-    update = town.json(f"alert send --update {alert} --sealed --target 01B919BC --yes", "Tosheva")["ids"][0]
+    update = town.json(f"alert send --update {alert} --sealed --target 01B919BC --yes --allow not-wanted", "Tosheva")[
+        "ids"
+    ][0]
     for target in ("01B919BC", "01B918BC"):
         report(alert, target=target, text="Informer was there")
     assert [town.ok(f"show {one}", "Tosheva").count("Informer") for one in (alert, update)] == [0, 2]

@@ -353,7 +353,7 @@ def test_screens_that_note_what_was_seen_at_the_same_time_lose_nothing():
 
 def test_stop_that_crossed_an_update_which_the_node_cannot_read_still_reaches_the_sender(town):
     alert = send(by=TOSHEVA, to=["sss-hq"])
-    update = town.json(f"alert send --update {alert} --sealed More --yes", "Tosheva")["ids"][0]
+    update = town.json(f"alert send --update {alert} --sealed More --yes --allow not-wanted", "Tosheva")["ids"][0]
     UMAROV.step(alert, "sighting", outcome="stopped")
     assert list_kinds(TOSHEVA, update) == ["stopped"]
     town.ok(f"alert cancel {update} Found --yes", "Tosheva")

@@ -23,7 +23,7 @@ def test_total_that_rests_on_a_conflict_gives_both_values_and_their_signers(town
 def test_case_lists_the_targets_of_its_alerts_latest_update(town):
     alert = town.json("alert send --to imt-4 --target 25E480GA Stop", "Karimov")["ids"][0]
     for plate in ("30K246MM", "60S274UB"):
-        town.ok(f"alert send --update {alert} --target {plate}", "Karimov")
+        town.ok(f"alert send --update {alert} --target {plate} --allow not-wanted", "Karimov")
     shown = town.ok(f"show {open_case(town, alert)}")
     subjects = shown.partition("People, vehicles and phones")[2].partition("Alerts in force")[0]
     assert [plate in subjects for plate in ("25E480GA", "30K246MM", "60S274UB")] == [False, False, True]

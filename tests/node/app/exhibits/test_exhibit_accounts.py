@@ -517,7 +517,8 @@ def test_neither_a_remark_nor_a_retraction_takes_a_loss_out_of_the_case(town, in
     add_to_case(KARIMOV.start_session(), bag.seizure, case)
     bag.do("Tosheva", "give", "--to sss-hq --seal A1 --mass 1000")
     bag.do("Umarov", "take", "--seal A1 --mass 700 --remark 'bag cut open'")
-    town.ok(f"retract {bag.id} twice", "Karimov")
+    assert "E1: now at sss-hq" in town.refused(f"retract {bag.id} twice", "Karimov")
+    town.ok(f"retract {bag.id} twice --allow custody", "Karimov")
     assert "Read whether the remarks on E1 explain this" in town.page(case)
 
 

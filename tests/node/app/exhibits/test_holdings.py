@@ -164,7 +164,8 @@ def test_a_joint_teams_node_does_not_list_an_erased_exhibit_that_is_sealed_for_o
     exhibit = write(town, "add evidence exhibit_no=E-51 object=bag seal_no=A1 net_mass_g=3 --to scc-hq --yes", "Aliyev")
     write(town, f"evidence give {exhibit} --to scc-hq --seal A1 --mass 3", "Aliyev")
     town.carry("mia-hq", "scc-hq")
-    town.ok(f"erase {exhibit} --reason expired --yes", "scc", "scc-hq")
+    assert "is on its way" in town.refused(f"erase {exhibit} --reason expired --yes", "scc", "scc-hq")
+    town.ok(f"erase {exhibit} --reason expired --yes --allow custody", "scc", "scc-hq")
     town.carry("scc-hq", "imt-4", "mia-hq")
     assert find_row(town.json("evidence list", at="scc-hq")["rows"], exhibit)["held_by"] == ["imt-4"]
     assert not find_row(town.json("evidence list", at="imt-4")["rows"], exhibit)

@@ -14,7 +14,7 @@ import pytest
 import hamkor
 from node.app.many import selection
 from node.app.tables.importing import undo
-from node.app.tables.importing.row_changes import write_steps
+from node.app.tables.importing.row_changes import read_steps_in_parts
 from tests.support.sealed_town import PASSPHRASE, REPORT, answering, first_screen
 from tests.support.sealed_town import town as town
 
@@ -152,11 +152,11 @@ def test_a_repeated_command_signs_only_what_is_missing(town, words):
 @pytest.mark.parametrize(
     "command",
     [
-        "fix {ids} narrative=Checked --unset place",
+        "fix {ids} narrative=Checked --unset place --allow publish",
         "tag {ids} north old --remove gone",
         "link {ids} {case}",
         "link {ids} {case} --relation part_of",
-        "retract {ids} twice, see {case}",
+        "retract {ids} twice, see {case} --allow publish",
     ],
 )
 def test_it_is_taken_back_like_an_edition(town, command):
@@ -208,7 +208,7 @@ def test_sealed_records_stay_sealed(town):
     assert found(town, "tag:hidden") == {*sealed}
     assert town.json("find tag:hidden", *THEIRS)["hits"] == []
     case = town.json("add case title=Qora --to mia --yes", *OURS)["ids"][0]
-    assert [*town.json(f"retract {sealed[0]} {case} wrong", *OURS)["refused"]] == [case]
+    assert [*town.json(f"retract {sealed[0]} {case} wrong", *OURS)["changed"]] == [sealed[0], case]
     assert town.json(f"retract {sealed[0]} {sealed[1]} wrong", *OURS)["held"] == [sealed[0]]
 
 
@@ -238,7 +238,6 @@ def test_undoing_withdraws_the_proposals_that_are_still_open(town, seizures, cha
     status, out, err = town.run(f"import --undo {edition} --json", *THEIRS)
     assert (status, json.loads(out)["withdrawn"]) == (0, 2)
     assert "proposals to withdraw: 2" in err
-    assert "no longer open: 1" in err
     assert town.run(f"import --undo {edition}", *THEIRS)[:2] == (1, "")
     town.carry("scc-hq", "mia-hq")
     assert [show(town, id_)["proposals"] for id_ in seizures] == [[]] * 3
@@ -281,7 +280,7 @@ def test_an_undo_that_is_declined_says_so(town, seizures):
 def test_an_undo_that_was_interrupted_is_finished_by_repeating_it(town, seizures, monkeypatch):
     edition = town.json(f"tag {' '.join(seizures)} janub", *OURS)["edition"]
     with monkeypatch.context() as patched:
-        patched.setattr(undo, "write_steps", lambda session, reader, steps: write_steps(session, reader, steps[:1]))
+        patched.setattr(undo, "read_steps_in_parts", lambda *call: read_steps_in_parts(*call[:2], call[2][:1], call[3]))
         town.ok(f"import --undo {edition}", *OURS)
     town.ok(f"tag {seizures[0]} janub", *OURS)
     assert town.ok("import --list", *OURS).endswith("  changed: 3, taken back: 1\n")
@@ -420,7 +419,7 @@ def test_a_person_who_pipes_ids_is_asked(town, seizures):
 def test_the_plan_says_when_alerts_end_and_return(town):
     alerts = [town.json(f"alert send --to all --target 01A77{n}BC Stop", *OURS)["ids"][0] for n in (1, 2)]
     _status, out, plan = town.run(f"retract {' '.join(alerts)} old --json", *OURS)
-    assert "no longer wanted: 2" in plan
+    assert "no longer be wanted: 01A771BC; 01A772BC" in plan
     assert "wanted again: 2" in town.run(f"import --undo {json.loads(out)['edition']}", *OURS)[2]
 
 
@@ -505,14 +504,19 @@ def test_members_that_a_case_has_inherited_are_taken_out_of_it(town, seizures):
     assert [f"heroin {day} g" in screen for day in (1, 2, 3)] == [False, False, True]
 
 
-def test_accepted_proposals_are_counted_and_stay(town, seizures):
+def test_undo_proposes_the_values_before_an_accepted_proposal(town, seizures):
     town.carry("mia-hq", "scc-hq")
     edition = town.json(f"fix {' '.join(seizures)} place=Boysun", *THEIRS)["edition"]
     town.carry("scc-hq", "mia-hq")
     town.ok(f"accept --edition {edition}", *OURS)
     town.ok(f"fix {seizures[0]} place=Uzun", *OURS)
     town.carry("mia-hq", "scc-hq")
-    assert "no longer open: 3" in town.refused(f"import --undo {edition}", *THEIRS)
+    undone = town.json(f"import --undo {edition}", *THEIRS)
+    assert (undone["proposed"], undone["kept"]) == (2, [seizures[0]])
+    assert [[row["set"] for row in town.json(f"show {id_}", *THEIRS)["proposals"]] for id_ in seizures[1:]] == [
+        [{"place": "Denov"}]
+    ] * 2
+    assert "nothing to take back" in town.refused(f"import --undo {edition}", *THEIRS)
     assert town.page(seizures[0], *THEIRS).count("[proposed]") == 1, "the owner's own correction is no proposal"
 
 

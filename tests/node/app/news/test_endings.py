@@ -3,6 +3,7 @@
 import re
 import time
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 
@@ -421,7 +422,7 @@ def act_on_one_alert(town, ours, theirs, *, protection="", is_apart=True):
     town.ok(ours.format(alert) + " --why check" * ours.startswith("fix"), "Karimov")
     if not is_apart:
         town.carry("mia-hq", "imt-4")
-    town.ok(theirs.format(alert), "Yusupov", "imt-4")
+    assert town.run(theirs.format(alert), "Yusupov", "imt-4")[1], "it is signed, even if its target is not wanted"
     town.carry("imt-4", "mia-hq")
     town.carry("mia-hq", "imt-4")
     return alert
@@ -441,7 +442,7 @@ def list_kinds(town, officer="Karimov", node="mia-hq"):
     ("fix {} targets+=25A171MA", CANCEL, "correction", CANCEL),
     ("fix {} instruction=Dangerous", UPDATE, "correction", CANCEL),
     ("fix {} valid_until=+9d", "fix {} valid_until=+2d --why check", "conflict", UPDATE),
-    ("fix {} status=test", "fix {} status=exercise --why check", "conflict", CANCEL),
+    ("fix {} status=test --allow not-wanted", "fix {} status=exercise --why check", "conflict", CANCEL),
     ("fix {} targets+=25A171MA", "retract {} found", "correction", CANCEL),
     ("fix {} targets+=25A171MA", "retract {} found", "correction", "retract {} --undo"),
     ("retract {} wrong", UPDATE, "retraction", CANCEL),
@@ -469,7 +470,9 @@ def test_car_that_a_retraction_has_crossed_is_shown_at_the_roadside_and_can_be_s
 @pytest.mark.parametrize("ending", ["valid_until=2026-01-01T00:00:00Z", "kind=cancel"])
 @pytest.mark.parametrize("is_apart", [True, False])
 def test_car_that_was_added_while_a_correction_ended_its_alert_is_asked_about(town, ending, is_apart):
-    alert = act_on_one_alert(town, "fix {} targets+=25A171MA", f"fix {{}} {ending}", is_apart=is_apart)
+    with patch("node.app.writing.rules.common.wall_ms", return_value=0):  # a node of 0.10.0 signs an end in the past
+        ending = f"fix {{}} {ending} --allow not-wanted"
+        alert = act_on_one_alert(town, "fix {} targets+=25A171MA", ending, is_apart=is_apart)
     assert list_kinds(town) == ["correction"] * is_apart
     if is_apart:
         assert "--update" not in town.ok("news", "Karimov")

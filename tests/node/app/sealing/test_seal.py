@@ -3,7 +3,7 @@
 import pytest
 
 from keys.errors import LocalError, UsageError
-from node.app.sealing.seal import choose_audience, write_sealed
+from node.app.sealing.seal import choose_audience, confirm_sealing, write_sealed
 from protocol.body import encode_record
 from tests.support.sealing_officers import UNCONFIRMED, scripted, staff, talking
 
@@ -23,7 +23,8 @@ def write(session, readers, *handlings, type_name="intel", told=()):
     """Write one record for each of these values of the field `handling`."""
     records = [{"handling": handling} for handling in handlings]
     drafts = [(fields, ("record", encode_record(type_name, fields), ())) for fields in records]
-    return write_sealed(session, type_name, drafts, readers=readers, told=told)
+    is_watched = confirm_sealing(session, type_name, records, readers=readers, told=told)
+    return write_sealed(session, type_name, drafts, readers=readers, is_watched=is_watched)
 
 
 def test_a_record_is_for_the_named_readers_and_as_many_colleagues_as_its_level_allows(staff):
@@ -74,7 +75,7 @@ def test_records_that_are_written_together_each_get_their_own_readers(staff):
     assert written.addressees == {"scc", "sss-1"}
 
 
-def test_named_readers_are_confirmed_once_and_then_shown_only_to_a_person(staff):
+def test_named_readers_are_confirmed_once(staff):
     session = staff.session("Karimov")
     with scripted() as lines:
         write(session, ["Tosheva"], RED)
@@ -86,7 +87,7 @@ def test_named_readers_are_confirmed_once_and_then_shown_only_to_a_person(staff)
     with talking("yes") as lines:
         write(session, ["Tosheva"], RED)
         write(session, ["Tosheva"], RED)
-    assert lines == [FOR_TOSHEVA, ASKED, FOR_TOSHEVA]
+    assert lines == [ASKED], "a person reads their names in the review"
     with scripted() as lines:
         write(session, ["Tosheva"], RED)
     assert lines == []

@@ -571,8 +571,8 @@ def test_update_says_which_name_or_headline_it_takes_off_the_list(town):
     said = town.ok(words, "Karimov")
     assert "20A555BB: only in the text" in said
     update = f"alert send --update {said.split()[0]} --yes"
-    assert "no longer wanted" not in town.ok(f"{update} 'Yoqubov Temur is armed'", "Karimov")
-    assert "20A555BB, Yoqubov, Temur: no longer wanted" in town.ok(
+    assert "no longer be wanted" not in town.ok(f"{update} 'Yoqubov Temur 1980 is armed'", "Karimov")
+    assert "no longer be wanted: 20A555BB; Yoqubov Temur 1980" in town.ok(
         f"{update} Armed --headline Car --allow not-wanted", "Karimov"
     )
 
@@ -592,10 +592,11 @@ def test_sender_hears_of_each_plate_that_cameras_do_not_get(town, words, plates)
     assert re.findall(r"(\w+): only in the text", town.ok(f"alert send --to scc-hq {words} --yes", "Karimov")) == plates
 
 
-@pytest.mark.parametrize("command", ["fix {} targets=75X808XA", "alert send --update {} --target 75X808XA --yes"])
-def test_first_target_says_who_is_then_only_possibly_wanted(town, command):
+def test_first_target_ends_no_search_for_what_the_text_names(town):
     alert = town.json("alert send --to scc-hq 'Stop 75X808XA, Zokirov Farhod 1981' --yes", "Karimov")["ids"][0]
-    assert "Zokirov, Farhod: only possibly wanted" in town.ok(command.format(alert), "Karimov")
+    assert "no longer be wanted: Zokirov Farhod 1981" in town.refused(f"fix {alert} targets=75X808XA", "Karimov")
+    said = town.ok(f"alert send --update {alert} --target 75X808XA --yes", "Karimov")
+    assert "stay wanted: Zokirov Farhod 1981" in said
 
 
 def test_given_name_that_the_alert_writes_apart_is_a_full_match(net):
@@ -665,7 +666,7 @@ def test_roadside_gets_one_verdict_wherever_the_alert_is_listed(net, target, wor
 def test_stop_on_a_replaced_alert_is_not_lost_and_publishes_no_secret(town, change, words):
     alert = town.json("alert send --to scc-hq --target 25H801AA Stop --yes", "Karimov")["ids"][0]
     town.ok(f"alert send --update {alert} Again --yes", "Karimov")
-    update = town.json(f"alert send --update {alert} {change} More --yes", "Karimov")["ids"][0]
+    update = town.json(f"alert send --update {alert} {change} More --yes --allow not-wanted", "Karimov")["ids"][0]
     assert f"its update {update[:7]}" in town.ok(f"alert sighting {alert} stopped informer {words}", "Karimov")
     assert ("informer" in town.ok(f"show {alert}", "Umarov")) == ("--sealed" not in change)
     town.ok(f"alert sighting {update} stopped informer {words}", "Karimov")

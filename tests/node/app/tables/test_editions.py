@@ -8,7 +8,7 @@ import pytest
 
 import hamkor
 from node.app.tables.importing import undo
-from node.app.tables.importing.row_changes import write_steps
+from node.app.tables.importing.row_changes import read_steps_in_parts
 from tests.support.clerk import Clerk, saying
 from tests.support.open_store import store_stays_open as store_stays_open
 from tests.support.sealed_town import PASSPHRASE, prompted
@@ -130,12 +130,12 @@ def test_undo_takes_back_the_latest_edition_but_not_what_an_officer_has_done_sin
     journal.ok(f"fix {list_hits(journal, 'Валиев')[0]['id']} 'items=опий 36 г'", "Saidov")
     journal.ok(f"retract {gone[1]} innocent", "Saidov")
     assert "second.csv is a later edition" in journal.refused("import --undo first.csv --yes", "Karimov")
-    assert "left as they are: 2" in journal.ok("import --undo second.csv --dry-run", "Karimov")
+    assert "not taken back: 2" in journal.ok("import --undo second.csv --dry-run", "Karimov")
     journal.ok("import --undo second.csv --yes", "Karimov")
     assert list_masses(journal) == [10, 20, 36, 40, 50]
     assert "taken back" in journal.ok("import --list", "Karimov")
     journal.ok(f"import --undo {editions[1]['id']} --yes", "Karimov")
-    assert list_masses(journal) == []
+    assert list_masses(journal) == [36], "an officer has corrected that one"
 
 
 def test_interrupted_undo_is_finished_before_the_edition_before_is_undone(town, monkeypatch):
@@ -143,7 +143,7 @@ def test_interrupted_undo_is_finished_before_the_edition_before_is_undone(town, 
         take(town, f"{save(name, rows)} --source journal --whole")
     assert [edition["has_later"] for edition in town.json("import --list", "Karimov")["editions"]] == [False, True]
     with monkeypatch.context() as patched:
-        patched.setattr(undo, "write_steps", lambda session, reader, steps: write_steps(session, reader, steps[:1]))
+        patched.setattr(undo, "read_steps_in_parts", lambda *call: read_steps_in_parts(*call[:2], call[2][:1], call[3]))
         take(town, "import --undo b.csv")
     assert "b.csv is a later edition" in town.refused("import --undo a.csv --yes", "Karimov")
     assert take(town, "import --undo b.csv")["restored"] == 1

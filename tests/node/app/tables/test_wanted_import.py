@@ -22,6 +22,9 @@ class Typist(Person):
         self.questions.append(question)
         return self.answers.pop(0)
 
+    def choose(self, question, options):
+        return 0
+
     def agree(self, question, *, default):
         return True
 
@@ -87,7 +90,7 @@ def test_person_is_offered_what_the_text_names(town):
 
 
 def test_dialogue_asks_for_targets_one_by_one(town):
-    with prompted(Typist("01A777BC", "AA1234567", "", "Stop them")):
+    with prompted(Typist("01A777BC", "AA1234567", "", "Stop them", "")):
         town.ok("alert send --to scc-hq", "Karimov")
     assert list_targets(town) == [["01A777BC", "AA1234567"]]
 

@@ -68,7 +68,7 @@ def test_what_was_declined_is_not_offered_again(town):
 
 def test_update_says_what_is_new_and_repeats_no_unchanged_text(town):
     alert = send_alert("Stop it", OLD, OTHER)
-    line = f"alert send --update {alert} --target {NEW} --target {OTHER} --yes 'Stop it'"
+    line = f"alert send --update {alert} --target {NEW} --drop-target {OLD} --yes 'Stop it'"
     update = town.json(f"show {town.json(line, 'Karimov')['ids'][0]}", "Karimov")
     assert describe_earlier_alerts(update) == [f"now wanted too: {NEW}", f"no longer wanted: {OLD}"]
     assert describe_foreign_sequel(update) == []

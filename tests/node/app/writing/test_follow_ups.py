@@ -7,7 +7,8 @@ import pytest
 
 from node.app.forms.questions import questions_of
 from node.app.writing.change import RecordChange
-from node.app.writing.path import _looked_up_fields, _name_change
+from node.app.writing.differences import name_change
+from node.app.writing.path import _looked_up_fields
 from node.app.writing.signing import _sign_what_follows
 from node.app.writing.target import target_of
 from node.text.labels import type_label
@@ -61,7 +62,7 @@ def test_corrected_plate_is_compared_with_the_country_that_stays(town):
 
 @pytest.mark.parametrize(("kind", "name"), [("task", "task"), ("question", type_label("rfi"))])
 def test_signed_request_is_called_by_its_kind(kind, name):
-    assert _name_change(RecordChange("rfi", {}, ("record", b"", ()), {"kind": kind})) == name
+    assert name_change(RecordChange("rfi", {}, ("record", b"", ()), {"kind": kind})) == name
 
 
 def test_script_confirms_a_new_addressee_of_a_sealed_alert_only_the_first_time(town):

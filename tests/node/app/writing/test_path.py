@@ -1,13 +1,13 @@
 """What the write path shows, asks and refuses, above all when one command brings several changes."""
 
-from dataclasses import replace
 from unittest.mock import patch
 
 import pytest
 
 from keys.errors import UsageError
 from node.app.core.session import Session
-from node.app.writing.path import WriteBatch, describe_difference, preview, write_changes
+from node.app.writing.differences import describe_difference
+from node.app.writing.path import WriteBatch, preview, write_changes, write_step
 from node.app.writing.read import read_correction, read_record, read_records, read_step
 from node.app.writing.target import target_of
 from tests.support.shrunk_limits import limits_of
@@ -46,15 +46,6 @@ def test_row_with_an_unknown_unit_is_refused_by_its_line(as_somebody):
     assert seen.texts == ["line 2:"]
 
 
-def test_imported_step_is_neither_shown_again_nor_left_out():
-    session, target = session_of(), make_target(values={"title": "Old"})
-    steps = read_correction(session, target, {"title": "New"}), read_step(session, target, "retract", {"undo": True})
-    imported = [replace(step, is_imported=True) for step in steps]
-    with as_person() as seen:
-        assert preview(session, imported) == (imported, [])
-    assert seen.texts == []
-
-
 def test_each_mark_that_is_taken_over_is_told_once_and_a_cut_list_of_them_has_its_true_count():
     sources = [add("case", {"title": "Burgut", "handling": {"tlp": "AMBER"}}) for _number in range(3)]
     session = session_of()
@@ -86,12 +77,12 @@ def test_difference_is_never_empty_and_has_no_marked_value_without_a_purpose(mar
 
 def test_only_a_person_who_corrects_a_plain_record_is_told_that_every_agency_will_read_it():
     def list_shown(presence, step, fields):
-        session = session_of()
+        session, record = session_of(), add("case", {"title": "Old", "handling": {"tlp": "AMBER"}})
         with presence() as seen:
-            preview(session, [read_step(session, make_target(marked="AMBER"), step, fields)])
-        return seen.texts
+            write_step(session, target_of(session, record), step, fields)
+        return seen.texts[:2]
 
-    assert list_shown(as_person, "amend", {"set": {"title": "New"}}) == ["changed: title", "Every agency will read it."]
+    assert list_shown(as_person, "amend", {"set": {"title": "New"}}) == ["Every agency will read it.", "changed: title"]
     assert list_shown(as_script, "amend", {"set": {"title": "New"}}) == ["changed: title"]
     assert list_shown(as_person, "comment", {"text": "Seen"}) == []
 

@@ -327,7 +327,7 @@ def test_number_in_a_row_of_a_file_is_not_taken_for_a_sealed_id_unless_it_is_a_w
     words = ("1234567", "123456a", "1" * 64)
     assert [is_refused(word) for word in words] == [True, True, True]
     assert [is_refused(word, position="line 2") for word in words] == [False, True, True]
-    assert [is_refused(word, is_imported=True) for word in words] == [False, True, True]
+    assert [is_refused(word, position="line 1") for word in words] == [False, True, True]
 
 
 def test_plain_step_may_repeat_a_sealed_id_wherever_its_record_shows_that_already(sealed):

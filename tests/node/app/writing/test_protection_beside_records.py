@@ -202,7 +202,8 @@ def test_sender_is_told_that_an_addressee_who_left_the_list_misses_a_new_target(
     alert = town.json(line, "Karimov")["ids"][0]
     assert "no longer read" not in town.ok(f"comment {alert} Armed", "Karimov")
     assert "First share with them" in " ".join(town.ok("readers lochin --remove Umarov --yes", "Karimov").split())
-    assert "sss-hq can no longer read" in town.ok(f"fix {alert} targets+=75K666MA", "Karimov")
+    assert (said := town.run(f"fix {alert} targets+=75K666MA", "Karimov"))[0] == 1
+    assert ("sss-hq can no longer read" in said[2], bool(said[1])) == (True, True), "it is signed all the same"
 
 
 def test_adding_a_reader_to_a_list_in_use_warns_of_its_red_records(town):
@@ -308,7 +309,7 @@ def test_purpose_for_a_sealed_record_does_not_reach_the_readers_of_its_case(town
 def test_seizure_that_is_sealed_already_is_offered_to_the_sender_of_its_alert(town):
     write(town, "alert send --to mia-hq --sealed --target 75L604TB --yes Stop", "Tosheva")
     line = "add seizure seized_at=now region=UZ-SU items='opium 5 g powder' vehicles=75L604TB --to mia-hq"
-    with answering("yes", "yes", "yes") as questions:
+    with answering("yes", "yes") as questions:
         town.ok(line, "Karimov")
     assert "Add scc-hq to its readers?" in questions[0]
     town.carry("mia-hq", "scc-hq")

@@ -12,9 +12,10 @@ import pytest
 from ledger.entries.ledger import load
 from node.app.core.session import Session
 from node.app.writing.change import apply_step, is_retraction_settled
+from node.app.writing.differences import show_difference
 from node.app.writing.duplicates import seizure_text
 from node.app.writing.marks import mark_to_pass_on
-from node.app.writing.path import WriteBatch, preview, show_difference
+from node.app.writing.path import WriteBatch, preview
 from node.app.writing.read import read_record, read_step
 from node.app.writing.rules.addressed import AddressedRules
 from node.app.writing.target import target_of

@@ -16,7 +16,11 @@ from tests.support.record_examples import add_example
 from tests.support.writing_cases import CASES, CONFLICT, MAP, TABLE
 
 ENDINGS = {  # the ways in which a record of a type ends
-    "alert": ["alert cancel {id} Found", "alert send --update {id} Armed", "fix {id} valid_until=2025-01-01"],
+    "alert": [
+        "alert cancel {id} Found",
+        "alert send --update {id} Armed",
+        "fix {id} status=test --allow not-wanted",
+    ],
     "case": ["fix {id} status=closed --allow open-items"],
     "intel": ["fix {id} expires_at=2025-01-01"],
     "operation": ["fix {id} 'window.from=2025-01-01 01:00' 'window.to=2025-01-01 06:00'"],

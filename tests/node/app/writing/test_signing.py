@@ -7,7 +7,7 @@ import pytest
 from keys.errors import UsageError
 from node.app.sealing.sealed_writing import seal
 from node.app.writing.read import read_record, read_step
-from node.app.writing.signing import sign_changes
+from node.app.writing.signing import settle_sealing, sign_changes
 from node.app.writing.target import target_of
 from tests.support.write_path import add, add_step, as_person, as_script, session_of
 
@@ -59,9 +59,9 @@ def test_choice_of_watching_is_refused_only_for_a_new_record_that_everybody_can_
     session = session_of(yes=True, hit="silent")
     with as_script():
         with pytest.raises(UsageError, match="can already search unencrypted records"):
-            sign_changes(session, [read_record(session, "case", {"title": "Plain"})])
-        result = sign_changes(session, [read_record(session, "case", {"title": "Sealed"}, readers=["scc-hq"])])
-    assert len(result.ids) == 1
+            settle_sealing(session, [read_record(session, "case", {"title": "Plain"})])
+        watched = settle_sealing(session, [read_record(session, "case", {"title": "Sealed"}, readers=["scc-hq"])])
+    assert len(watched) == 1
 
 
 def test_retraction_of_a_sealed_record_changes_what_its_desk_watches_but_a_restored_comment_does_not(shared_town):

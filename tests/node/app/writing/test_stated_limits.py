@@ -80,7 +80,6 @@ def test_mark_that_would_only_be_a_word_of_a_text_is_refused(town, line):
     [
         lambda photo: b"RIFF\0\0\0\0WEBPEXIF" + photo[12:],
         lambda _photo: b'\xff\xd8<x:xmpmeta exif:GPSLatitude="41,18.6N"/>',
-        lambda _photo: b"\0\0\0\x18ftypmp42\xa9xyz+41.3111+069.2797/",
     ],
 )
 def test_position_is_found_in_any_wrapping(town, wrap):

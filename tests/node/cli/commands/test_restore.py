@@ -33,7 +33,9 @@ def network(original_network: Path, tmp_path_factory: pytest.TempPathFactory) ->
     """A network in which `copy` is a copy of scc's node, with a record, an attached file and changed settings."""
     network = Network.copy_of(original_network, tmp_path_factory.mktemp("restore"))
     (network.folder / "photo.bin").write_bytes(PHOTO)
-    network.write("tosheva", "attach", network.write("tosheva", "add", "case", "title=Boysun"), "photo.bin")
+    network.write(
+        "tosheva", "attach", network.write("tosheva", "add", "case", "title=Boysun"), "photo.bin", "--allow", "position"
+    )
     home = open_home(network.folder / "scc")
     settings = replace(home.settings, fetch_kib_max=77, proxy="http://ali:hunter2@127.0.0.1:3128")
     write_settings(Home(home.path, settings))

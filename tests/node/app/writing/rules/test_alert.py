@@ -41,7 +41,7 @@ def test_alert_in_force_takes_any_correction_and_one_that_ends_it_says_so():
     alert = KARIMOV.load(send(valid_until=FUTURE))
     ends = f"alarm: This ends alert {alert.short}."
     assert KARIMOV.check_fix(alert, targets=MORE_TARGETS, to=MORE_UNITS, valid_until=LATER) == []
-    assert KARIMOV.check_fix(alert, valid_until=PAST) == [f"note: valid until: {PAST} has already passed", ends]
+    assert KARIMOV.check_fix(alert, valid_until=PAST) == [f"refusal: valid until: {PAST} has already passed", ends]
     assert KARIMOV.check_fix(alert, kind="cancel") == [ends]
 
 
@@ -71,7 +71,7 @@ def test_expired_alert_reaches_further_only_together_with_a_new_end():
     assert KARIMOV.check_fix(alert, targets=["01A222BC"]) == [note]
     assert KARIMOV.check_fix(alert, instruction="Follow") == []
     assert KARIMOV.check_fix(alert, valid_until="2021-01-01 10:00") == [
-        "note: valid until: 2021-01-01 10:00 has already passed",
+        "refusal: valid until: 2021-01-01 10:00 has already passed",
         note,
     ]
 

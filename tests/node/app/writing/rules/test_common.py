@@ -44,7 +44,7 @@ def test_finding_about_a_row_names_the_row():
         (in_file(plain), "line 7: Too much"),
         (imported(keyed), "K-9: Too much"),
         (imported(in_file(keyed)), "line 7: Too much"),
-        (imported(plain), "Too much"),
+        (imported(plain), "line 1: Too much"),
     ]:
         assert finding.of(change) == RuleFinding(Notice(text, "weigh it", is_alarm=True), question="Really?")
 
@@ -69,10 +69,12 @@ def test_finding_about_a_row_names_the_row():
         ("intel", REPORT, "expires_at", "note"),
     ],
 )
-def test_end_in_the_past_is_pointed_out_unless_it_is_imported(type_name, fields, name, effect):
+def test_end_in_the_past_is_refused_for_an_alert_and_else_pointed_out_unless_it_is_imported(
+    type_name, fields, name, effect
+):
     late = KARIMOV.draft_record(type_name, **fields, **{name: PAST})
     assert KARIMOV.check(late) == [f"{effect}: {label(name)}: {PAST} has already passed"]
-    assert KARIMOV.check(imported(late)) == []
+    assert KARIMOV.check(imported(late)) == KARIMOV.check(late) * (effect == "refusal")
     assert KARIMOV.check(KARIMOV.draft_record(type_name, **fields, **{name: FUTURE})) == []
 
 

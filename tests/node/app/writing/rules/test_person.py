@@ -2,6 +2,7 @@
 
 import pytest
 
+from node.app.writing.gate.dependents import list_dependents
 from protocol import list_limits
 from tests.support.writing_officers import KARIMOV, TOSHEVA, imported
 
@@ -30,14 +31,10 @@ def test_writer_of_too_many_new_persons_is_told_that_they_were_not_compared(monk
     assert KARIMOV.follow_up(new, comment, imported(new)) == []
 
 
-def test_only_the_owners_typed_retraction_asks_about_the_ties_that_it_ends():
+def test_owners_retraction_asks_about_the_ties_that_it_ends():
     other = TOSHEVA.add("person", names=[{"name": "Mirakov Jasur"}])
     links = [{"to": other, "relation": "same_person"}]
     person = KARIMOV.load(KARIMOV.add("person", names=[{"name": "Temurov Anvar"}], links=links))
-    retraction = KARIMOV.draft_step(person, "retract", reason="mistake")
-    [finding] = KARIMOV.rules("person").check(retraction)
-    assert (finding.notice.records, finding.question) == ((other,), "Retract it?")
-    assert KARIMOV.check(imported(retraction)) == []
-    assert KARIMOV.check_step(person, "retract", reason="right", undo=True) == []
-    assert KARIMOV.check_step(person, "comment", text="Seen") == []
-    assert TOSHEVA.check_step(person, "retract", reason="mistake") == []
+    for ended in (person, TOSHEVA.load(other)):
+        [tie] = list_dependents(KARIMOV.start_session(), [ended])
+        assert (tie.kind, {ended.record.hex(), *tie.notice.records}) == ("ended-tie", {other, person.record.hex()})

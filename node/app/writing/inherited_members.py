@@ -11,7 +11,6 @@ from node.api.incomplete import Coverage
 from node.api.request import send
 from node.app.case_contents.alerts import find_sent_from
 from node.app.case_contents.members import is_readable, list_tied_ids, load_members, member_ids
-from node.app.core.interaction import notify
 from node.app.core.session import Session
 from node.app.reading.case_links import LEFT_OUT
 from node.app.reading.linked import load_linked
@@ -19,7 +18,6 @@ from node.app.reading.purpose import to_write
 from node.app.reading.reader import ReadingNode, open_reading
 from node.app.writing.case_ties import read_ties
 from node.app.writing.change import RecordChange
-from node.app.writing.path import write_changes
 from node.app.writing.takeover import read_all_for_writing
 from node.app.writing.target import target_of
 from node.text.i18n import _
@@ -47,14 +45,6 @@ def plan_ties(session: Session, ids: Sequence[str], *, has_sealed: bool) -> tupl
         text = _("Records that are first tied to case {id}, so that it keeps them: {count}")
         notices.append(Notice(text.format(id=later.short, count=len(is_by_name))))
     return ties, notices
-
-
-def write_ties(session: Session, case_id: str) -> None:
-    """Sign the ties that are needed before a sealed case's text is hidden from other agencies."""
-    ties, notices = plan_ties(session, [case_id], has_sealed=True)
-    for notice in notices:
-        notify(notice)
-    write_changes(session, ties)
 
 
 def _list_continuing_ids(session: Session, ids: Sequence[str], *, has_sealed: bool) -> list[str]:
