@@ -109,6 +109,7 @@ class ImportPlan:
         self._missing = [record for record in standing if self.reader.rows[record]["key"] not in kept_keys]
         for batch in batches(rows, BATCH_ROWS):
             with session.node():  # a stopped node is then opened once, and not for each changed row
+                self.reader.list_facts(self._list_changed(batch))  # all at once, and not one for each row
                 for row in batch:
                     self._place(row)
             self._guard_batch()
@@ -197,6 +198,13 @@ class ImportPlan:
         return (record for one in hashes for record in self.notes.records.get(one, ()) if record in self.reader.rows)
 
     # -- each row ---------------------------------------------------------------------------------
+
+    def _list_changed(self, batch: Iterable[ReadRow]) -> Iterator[bytes]:
+        """Yield the standing records that say something else than their rows."""
+        for row in batch:
+            record = self.reader.rows.get(self._pairs.get(row.index_, b""))
+            if row.checked and record and record["status"] == "stands" and record["digest"] != row.checked.digest:
+                yield record["record"]
 
     def _place(self, row: ReadRow) -> None:
         record, checked = self.reader.rows.get(self._pairs.get(row.index_, b"")), row.checked

@@ -4,17 +4,20 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final, cast
 
+from ledger.records.field_values import expiry_ms
 from ledger.records.handling import handling_level
-from node.app.core.interaction import progress
+from node.api.calls.tables import ImportedRecordRow
 from node.app.core.session import Session
 from node.app.tables.importing.changed_rows import Correction
 from node.app.tables.importing.checked_rows import NewRow
 from node.app.tables.importing.record_facts import RecordReader
+from node.app.tables.limits import batches
 from node.app.writing.change import CommandNames, RecordChange, apply_step
 from node.app.writing.large_plan import PlanPart
 from node.app.writing.read import step_draft
 from node.app.writing.retraction import retraction_fields
 from node.app.writing.target import Target
+from node.system.clock import wall_ms
 from node.text.i18n import _
 from protocol.body import encode_step
 from protocol.codec import Value
@@ -51,12 +54,8 @@ def read_steps_in_parts(
 ) -> Iterator[PlanPart]:
     """Yield steps on records that the reader has loaded. `names` is as for `read_row_steps`."""
     reader.list_touched(record for record, _name, _fields in steps)  # all at once, and not one for each step
-    with progress(_("rows")) as bar:
-        for start in range(0, len(steps), _STEPS_AT_ONCE):
-            part = read_row_steps(session, reader, steps[start : start + _STEPS_AT_ONCE], names)
-            bar.clear()
-            yield PlanPart(part)
-            bar.count(start + len(part), len(steps))
+    for batch in batches(steps, _STEPS_AT_ONCE):
+        yield PlanPart(read_row_steps(session, reader, batch, names))
 
 
 def read_row_steps(
@@ -88,6 +87,10 @@ def read_row_steps(
     return changes
 
 
+def _may_end_others(row: ImportedRecordRow) -> bool:
+    return row["type"] == "alert" and row["fields"].get("kind") != "alert"
+
+
 def _draft(target: Target, name: str, fields: Mapping[str, Value]) -> Draft:
     if name == "retract" and target.saw is None:  # no step has changed it, so there is nothing to replace
         return "step", encode_step(target.record, name, fields), (target.record,)
@@ -98,16 +101,13 @@ def load_row_targets(session: Session, reader: RecordReader, steps: Sequence[Ste
     """Return the records of these steps. Most that are only retracted need not be read a second time."""
     rows = {row["record"]: row for row in reader.load([record for record, _name, _fields in steps], with_fields=True)}
     changed = {record for record, name, _fields in steps if name != "retract"}
-    changed.update(record for record, row in rows.items() if row["is_touched"] or row["type"] == "alert")
+    changed.update(record for record, row in rows.items() if row["is_touched"] or _may_end_others(row))
     targets = {
         facts.record: facts.target for facts in reader.list_facts(record for record in rows if record in changed)
     }
     for record, row in rows.items():
         if record not in targets:
-            mark, values = handling_level(row["handling"]), dict(row["fields"])
-            targets[record] = Target(
-                EntryId(record), row["type"], reader.agency, mark, record.hex(), {}, values, {}, {}
-            )
+            targets[record] = _to_untouched_target(row, reader.agency)
     if sealed_ids := [EntryId(record) for record in targets if record in reader.sealed]:
         with session.node() as node:
             threads = fetch_threads(session.home, node, session.key[1].public, sealed_ids)
@@ -116,3 +116,12 @@ def load_row_targets(session: Session, reader: RecordReader, steps: Sequence[Ste
         for record in sealed_ids:
             targets[record] = replace(targets[record], mine=view, readers=view.sealed.held.definitions[spaces[record]])
     return targets
+
+
+def _to_untouched_target(row: ImportedRecordRow, agency: str) -> Target:
+    record, values = EntryId(row["record"]), dict(row["fields"])
+    ends_ms = expiry_ms(row["type"], values)
+    cause = "expired" if ends_ms is not None and ends_ms <= wall_ms() else ""
+    return Target(
+        record, row["type"], agency, handling_level(row["handling"]), record.hex(), {}, values, {}, {}, cause=cause
+    )

@@ -201,6 +201,7 @@ class UndoPlan:
         return LargePlan(
             self._session,
             lambda: read_steps_in_parts(self._session, self._reader, self.steps, names),
+            len(self.steps),
             WriteBatch(shown),
         )
 

@@ -85,7 +85,7 @@ class Targets:
     """The targets of some alerts."""
 
     def __init__(self, alerts: Iterable[WantedAlert]) -> None:
-        self._alerts = [*alerts]
+        self._alerts = [alert for alert in alerts if alert.targets or alert.texts]
         self._written = {target for alert in self._alerts for target in alert.targets}
         self._list = WantedList(self._alerts)
 

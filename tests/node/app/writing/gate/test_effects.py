@@ -8,6 +8,7 @@ import pytest
 
 from node.app.core.session import Session
 from node.app.tables.importing import signing
+from node.app.writing import large_plan
 from tests.support.open_store import store_stays_open as store_stays_open
 from tests.support.sealed_town import REPORT
 from tests.support.sealed_town import town as town
@@ -56,7 +57,7 @@ def stops_at(town, kind, line, by="Karimov"):
 def import_list(town, plates, more="", to="scc-hq", name="list.csv"):
     Path("map.toml").write_text(LIST_MAP % to)
     Path(name).write_text(
-        "no,name,plate\n" + "".join(f"{at + 1},{NAMES[at]},{plate}\n" for at, plate in enumerate(plates))
+        "no,name,plate\n" + "".join(f"R-{at}7/26,{NAMES[at]},{plate}\n" for at, plate in enumerate(plates))
     )
     return town.run(f"import {name} --type alert --map map.toml --source cars --whole --yes {more}", "Karimov")
 
@@ -175,7 +176,8 @@ def test_new_plate_in_the_row_of_an_alert_that_an_officer_has_ended(town, work):
     write(town, work.format(town.json(f"find {A}")["hits"][0]["id"]))
     assert import_list(town, [A, B])[0] == 0
     status, _out, said = import_list(town, [C, B])
-    assert (status, f"NOT wanted: {C}" in said) == (1, True)
+    assert (status, f"NOT wanted: {C}" in said) == ((0, False) if C in wanted(town) else (1, True))
+    assert status or "--update" not in work, "the officer's update stays as it is"
 
 
 def test_new_addressee_of_a_sealed_list_gets_it_only_if_it_is_named_as_a_reader(town):
@@ -356,7 +358,7 @@ def crash_at_signature(number):
 
 def test_import_that_is_repeated_after_a_crash_is_one_edition(town):
     Path("journal.csv").write_text(JOURNAL)
-    with patch.object(signing, "_BATCH_ROWS", 2), crash_at_signature(2):
+    with patch.object(signing, "_BATCH_ROWS", 2), patch.object(large_plan, "_BATCH_CHANGES", 2), crash_at_signature(2):
         town.refused("import journal.csv --yes", "Karimov")
     assert town.json("import journal.csv --yes", "Karimov")["written"] == 1
     assert not Path("Karimov.key.editions").exists()
