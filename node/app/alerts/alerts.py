@@ -37,6 +37,7 @@ from node.app.questions.sending import (
     message_text,
     resolve_units,
     stated_fields,
+    unless_declined,
     warn_before_typing,
     write_message,
 )
@@ -85,6 +86,7 @@ class _Sequel:
         return any(earlier.is_secret for earlier in self.linked)
 
 
+@unless_declined
 def send_alert(
     session: Session,
     instruction: str | None,
@@ -123,6 +125,7 @@ def send_alert(
 
     alert = sequel.fields | stated_fields(to=[*to]) | dict(fields)
     alert |= _ask_targets() if instruction is None and not earlier_id and "targets" not in fields else {}
+    typed_targets = names((fields if earlier_id else alert).get("targets"))
     if dropped:
         alert["targets"] = [*without_targets(names(alert.get("targets")), dropped, sequel.ended)]
     named_parts = list_assigned_parts(fields) if named_mark_parts is None else named_mark_parts
@@ -135,7 +138,7 @@ def send_alert(
     _check_new_addressees(session, sequel, units)
 
     named = CommandNames([*sequel.named_targets, *split_targets([*dropped, *named_targets])])
-    draft = _AlertDraft(session, sequel, alert, to, named, named_parts)
+    draft = _AlertDraft(session, sequel, alert, to, typed_targets, named, named_parts)
     command, is_dialogue = _name_command(replaces, cancels), instruction is None and not earlier_id
     audience = Audience.EVERY_AGENCY if sequel.follows_sealed else audience  # of those who read the earlier alert
     if instruction is None:
@@ -149,8 +152,6 @@ def send_alert(
         is_confirmed = is_dialogue or (replaces and may_ask and sequel.ended and session.passphrase_fd is None)
         draft.batch.shown.confirms = True if is_confirmed else None if confirms or replaces else False
         written = write_message(session, draft.read, audience, command, draft.batch, units)
-    if not written.ids:
-        return written
     written = written.with_notices(*draft.follow_up(written.ids[0].hex()))
     if cancels or not can_ask():
         return written
@@ -168,6 +169,7 @@ class _AlertDraft:
     sequel: _Sequel
     fields: Mapping[str, Value]
     to: Sequence[str]  # as they were named
+    typed_targets: Sequence[str]
     named: CommandNames
     named_mark_parts: Collection[str]
     batch: WriteBatch = field(default_factory=WriteBatch)
@@ -178,12 +180,15 @@ class _AlertDraft:
         return self.sequel.fields["kind"] == "update"
 
     def show_targets(self) -> None:
-        """Show how the new targets are understood. Those that an update keeps were explained when they were new."""
-        session, kept_targets = self.session, names(self.sequel.fields.get("targets"))
-        tell_findings(session, [*explain_targets(kept_targets, names(self.fields.get("targets")))])
-        kept_notices = [finding.notice for finding in explain_targets((), kept_targets)]
-        session.writing.shown.update(notice.text for notice in kept_notices)
-        session.accepted_warnings.update(kept_notices)
+        """Show how the targets are understood that the officer has typed, unless the alert has them already."""
+        kept_targets = names(self.sequel.fields.get("targets"))
+        tell_findings(self.session, [*explain_targets(kept_targets, self.typed_targets)])
+
+    def _pass_over_kept_targets(self, update: RecordChange) -> None:
+        """They were explained when they were new, and those of a marked alert must not be shown."""
+        kept_notices = [finding.notice for finding in explain_targets((), names(update.fields.get("targets")))]
+        self.session.writing.shown.update(notice.text for notice in kept_notices)
+        self.session.accepted_warnings.update(kept_notices)
 
     def read(self, audience: Audience) -> list[RecordChange]:
         session, sequel = self.session, self.sequel
@@ -197,7 +202,9 @@ class _AlertDraft:
         cause = "replaced" if self._is_update else "cancelled"
         change.later = list_end_steps(session, [(alert, cause) for alert in sequel.ended])
         if self._is_update:
-            change = _follow_updated_text(session, sequel, keep_earlier_targets(session, change))
+            change = keep_earlier_targets(session, change)
+            self._pass_over_kept_targets(change)
+            change = _follow_updated_text(session, sequel, change)
             self.batch.shown.lines = _describe_update(session, sequel, change.fields)
         self._change = change
         return [change]
@@ -354,6 +361,8 @@ def _describe_update(session: Session, sequel: _Sequel, update: Mapping[str, Val
     lines = [*describe_update(session, sequel.ended, update)]
     if due_ms := find_kept_review_ms(session, sequel.ended, update) or asked_ms(update.get("handling")):
         lines.append(_("The update is due for review on {day}.").format(day=day_of(due_ms)))
+    if not lines and any(alert.marked for alert in sequel.linked) and not session.purpose():
+        lines.append(_("marked"))  # or the review would list all that the update takes from that alert
     return lines
 
 

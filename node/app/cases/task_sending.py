@@ -12,7 +12,14 @@ from ledger.records.field_values import named_officer, names
 from node.app.core.interaction import QuestionKind, confirmed, insist, notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.questions.sending import Audience, message_text, stated_fields, warn_before_typing, write_message
+from node.app.questions.sending import (
+    Audience,
+    message_text,
+    stated_fields,
+    unless_declined,
+    warn_before_typing,
+    write_message,
+)
 from node.app.reading.case_links import PART_OF
 from node.app.writing.change import RecordChange
 from node.app.writing.marks import take_marks
@@ -27,6 +34,7 @@ from protocol.codec import Value
 lazy from node.app.sealing.addressee_access import join_audiences
 
 
+@unless_declined
 def send_tasks(
     session: Session,
     text: str | None,

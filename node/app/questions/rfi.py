@@ -22,6 +22,7 @@ from node.app.questions.sending import (
     quote_answered,
     resolve_units,
     stated_fields,
+    unless_declined,
     warn_before_typing,
     write_message,
 )
@@ -37,6 +38,7 @@ from protocol.codec import Value
 _URGENCIES: Final = ("normal", "urgent", "routine")  # the usual one first
 
 
+@unless_declined
 def ask_units(
     session: Session, question: str | None, *, to: Sequence[str], audience: Audience, fields: Mapping[str, Value]
 ) -> WriteResult:
@@ -67,6 +69,7 @@ def _ask_urgency_and_deadline(stated: Mapping[str, Value]) -> dict[str, Value]:
     return stated_fields(urgency=urgency, due_at=due)
 
 
+@unless_declined
 def reply_to(
     session: Session,
     id_: str,

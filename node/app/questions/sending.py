@@ -1,8 +1,9 @@
 """What alerts, questions and answers have in common before they are signed: their addressees and their readers."""
 
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import AbstractContextManager, suppress
+from contextlib import AbstractContextManager
 from enum import Enum, auto
+from functools import wraps
 from types import MappingProxyType
 from typing import Final
 
@@ -46,6 +47,19 @@ def stated_fields(**fields: Value) -> dict[str, Value]:
 def declined() -> WriteResult:
     """Return the result of an action to which the person said no."""
     return DECLINED.with_notices(Notice(_("nothing was changed; nothing was written")))
+
+
+def unless_declined[**Arguments](action: Callable[Arguments, WriteResult]) -> Callable[Arguments, WriteResult]:
+    """Make a result of the answer no. It has passed `message_text` by then, so the typed text stays saved."""
+
+    @wraps(action)
+    def run(*arguments: Arguments.args, **options: Arguments.kwargs) -> WriteResult:
+        try:
+            return action(*arguments, **options)
+        except DeclinedError, EOFError:
+            return declined()
+
+    return run
 
 
 def message_text(
@@ -107,17 +121,15 @@ def write_message(
         shown.counts = [Notice(_("To {units}.").format(units=", ".join(units)), is_detail=True), *shown.counts]
     shown.names_readers = True
     shown.question = ReviewQuestion(_("Send it?"), is_yes_usual=True) if shown.confirms else None
-    with suppress(DeclinedError, EOFError):
-        try:
-            with planning(session):
-                return write_changes(session, read(audience), batch)
-        except DeclinedError:
-            if not (has_choice and accepts(session, QuestionKind.OFFER, _("Send it sealed, for these units only?"))):
-                raise
-        shown.confirms, shown.question, shown.advice = None, None, ""
+    try:
         with planning(session):
-            return write_changes(session, read(Audience.ADDRESSEES), batch)
-    return declined()
+            return write_changes(session, read(audience), batch)
+    except DeclinedError:
+        if not (has_choice and accepts(session, QuestionKind.OFFER, _("Send it sealed, for these units only?"))):
+            raise
+    shown.confirms, shown.question, shown.advice = None, None, ""
+    with planning(session):
+        return write_changes(session, read(Audience.ADDRESSEES), batch)
 
 
 def ask_for_end(question: str) -> str:

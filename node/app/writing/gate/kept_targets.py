@@ -37,9 +37,14 @@ def keep_earlier_targets(session: Session, update: RecordChange) -> RecordChange
     listed = Targets.named_by(given)
     wanted = (target for alert in earlier for target in _list_as_written(alert, listed, dropped))
     omitted = [*dict.fromkeys(wanted)]
-    if not omitted or len(given) + len(omitted) > TARGETS_MAX:
-        return update
     is_hidden = any(alert.marked for alert in earlier) and not session.purpose()
+    # A record that is typed whole is shown whole. What cannot be kept becomes a risk at the gate.
+    if (
+        not omitted
+        or len(given) + len(omitted) > TARGETS_MAX
+        or (is_hidden and not update.ends and session.is_answering)
+    ):
+        return update
     shown = _("those of the marked alert") if is_hidden else "; ".join(omitted)
     question = _("The update does not list these earlier targets: {targets}. Keep them wanted?").format(targets=shown)
     if not protects(session, QuestionKind.NOT_WANTED, YesOrNo(question, _("Keep them wanted"), _("Take them out"))):

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 
 from ledger.records.field_values import names
-from node.app.core.interaction import QuestionKind
+from node.app.core.interaction import QuestionKind, has_action_signed
 from node.app.writing.addressees import list_units, unknown_unit_errors
 from node.app.writing.change import RecordChange
 from node.app.writing.findings import RuleFinding
@@ -24,7 +24,8 @@ class AddressedRules(Rules):
                 units=", ".join(units)
             )
             notice = Notice(text, _("Share it with them again, or telephone."), is_alarm=True, kind="cannot_read")
-            yield RuleFinding(notice, QuestionKind.FACT, _("Send it?"))
+            # A step that only completes what is signed already cannot be declined any more.
+            yield RuleFinding(notice, None if has_action_signed() else QuestionKind.FACT, _("Send it?"))
 
     def _list_former_readers(self, step: RecordChange) -> list[str]:
         """Return those for whom a step is meant, and who have lost its sealed record, as by leaving a list."""

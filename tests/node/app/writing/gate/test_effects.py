@@ -115,6 +115,14 @@ def test_update_keeps_the_rest_of_a_target_that_has_several_parts(town):
     assert show(town, update)["fields"]["targets"] == [B, "Karimov Olim 1980, AB1234567", "Karimov Olim 1980"]
 
 
+@pytest.mark.parametrize("words", [f"--target {C}", f"--drop-target {A}"])
+@pytest.mark.parametrize("fields", [f"instruction='Stop {A}, {B}'", f"instruction=Stop targets[]='{A}, {B}'"])
+def test_update_shows_nothing_of_what_it_keeps_of_a_marked_alert(town, fields, words):
+    first = write(town, f"add alert kind=alert status=actual to=scc-hq {fields} handling.tlp=AMBER")
+    assert B not in town.ok(f"alert send --update {first} {words} Armed", "Karimov")
+    assert B in wanted(town)
+
+
 def test_programs_update_keeps_the_earlier_targets_too(town):
     links = json.dumps([{"to": alert(town, A), "relation": "updates"}])
     write(town, f"add alert kind=update status=actual to=scc-hq instruction=More targets={B} links:='{links}'")
