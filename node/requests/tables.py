@@ -33,6 +33,7 @@ from ledger.search.sqlite.import_notes import NOTES_FILE, ImportNotes, RowNote, 
 from ledger.search.sqlite.imports import (
     EditionPart,
     count_registers,
+    has_remarks,
     list_corrections,
     list_edition_entries,
     list_edition_parts,
@@ -70,6 +71,9 @@ def imported_rows(sources: Sources, request: ImportedRowsRequest) -> list[Import
     _log_reading(sources, request, [row["record"] for row in rows if row.get("is_marked")])
     for row in rows if not request.with_fields else ():
         row.pop("fields", None)
+    with sources.index.connection() as db:
+        for row in rows if request.with_remarks else ():
+            row["has_remarks"] = has_remarks(db, row["record"])
     return rows
 
 

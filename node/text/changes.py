@@ -113,7 +113,7 @@ def _format_change(name: str, old_value: Value, new_value: Value) -> str:
     if old_text == new_text:  # such as two times within one minute
         old_text, new_text = _format_exactly(old_value), _format_exactly(new_value)
     elif len(old_text) > 12 and new_text.startswith(old_text) and (old_text, new_text) == (old_value, new_value):
-        return _addition(f'"{new_text[len(old_text) :]}"')
+        return _addition(f'"{new_text[len(old_text) :].removeprefix("\n")}"')
     return f"{old_text} → {new_text}"
 
 

@@ -243,7 +243,8 @@ class LawHistory:
         for row in self.pick(officer, "alert", "alert", "update"):
             kind, before = self.draw.choice(["cancel", "update"]), self.read(HOME[officer])
             link = f"links[0].to={row['id']} links[0].relation={kind}s"
-            self.run(officer, f"add alert kind={kind} status=actual to[]=imt-4 instruction=Old {link}", named=before)
+            line = f"add alert kind={kind} status=actual to[]=imt-4 instruction=Old {link} --allow not-wanted"
+            self.run(officer, line, named=before)
 
     def correct_targets_apart(self, _officer):
         self.heal()
@@ -262,7 +263,7 @@ class LawHistory:
 
     def retract_follower(self, _officer):
         for row in self.pick("Karimov", "alert", "cancel", "update", status=None):
-            self.take_away("Karimov", f"retract {row['id']} mistake")
+            self.take_away("Karimov", f"retract {row['id']} mistake --allow not-wanted")
 
     def erase_follower(self, _officer):
         for row in self.pick("Karimov", "alert", "cancel", "update", status=None):
@@ -276,7 +277,9 @@ class LawHistory:
 
     def _erase(self, entry_id):
         for signer in ("Karimov", "mia"):
-            self.take_away(signer, f"erase {entry_id} --reason order --ground court --yes", [entry_id])
+            self.take_away(
+                signer, f"erase {entry_id} --reason order --ground court --yes --allow not-wanted", [entry_id]
+            )
 
     def revoke(self, _officer):
         """Cut a log in the middle of its corrections."""

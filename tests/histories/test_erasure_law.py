@@ -16,7 +16,7 @@ from tests.support.planting import expect_failure, plant
 from tests.support.sealed_town import Town
 
 NODES = ("mia-hq", "imt-4")
-ERASE = "--reason order --ground court --yes"
+ERASE = "--reason order --ground court --yes --allow custody --allow not-wanted"
 CONDITION = "--seal A1 --mass 10"
 LONG_RUN_SEEDS = range(1, 9)
 FAULTS = {

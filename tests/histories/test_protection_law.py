@@ -71,7 +71,7 @@ CASES = {
         Case("case", f"add case {CASE} links[0].to={{id}}"),
         Case("case", "add case 'title=As in {id:.7}'"),
         Case("alert", f"{ALERT} kind=cancel to=mia-hq links[0].to={{id}} links[0].relation=cancels"),
-        Case("alert", f"{ALERT} kind=update to=scc-hq links[0].to={{id}} links[0].relation=updates"),
+        Case("alert", f"{ALERT} kind=update to=scc-hq targets=01B204CA links[0].to={{id}} links[0].relation=updates"),
         Case("case", "add rfi to=scc-hq urgency=routine question=Who? --to mia-hq --yes", is_refused=True),
     ],
     "new": [Case("seizure", f"new evidence {EXHIBIT} record={{id}}")],
@@ -247,7 +247,7 @@ class CarelessProgram(CarelessWriter):
             self.town.ok(f"tell {record} --to {told} --yes", "Karimov")
         plain, word = self.add("case", "Open"), self.new_word()
         exhibit = {"exhibit_no": "1", "object": word, "record": ids["seizure"]}
-        update = {"kind": "update", "status": "actual", "to": ["scc-hq"], "instruction": word}
+        update = {"kind": "update", "status": "actual", "to": ["scc-hq"], "targets": ["01B204CA"], "instruction": word}
         car = {"plate": "01A777BC", "owner": word}
         stamp = {"handling": {"tlp": "AMBER"}} if self.protection == "marked" else {}
         readers = options.split()[1:] if "--to" in options else None

@@ -117,6 +117,15 @@ def list_edition_entries(db: sqlite3.Connection, agency: str, edition: str) -> l
     return [(record, entry) for record, *entries in rows for entry in entries if entry]
 
 
+def has_remarks(db: sqlite3.Connection, record: bytes) -> bool:
+    """Return whether a record has a comment or a file that was not withdrawn."""
+    sql = (
+        "SELECT 1 FROM steps s WHERE record = ? AND type IN ('comment', 'attach')"
+        " AND NOT EXISTS (SELECT 1 FROM withdrawn w WHERE w.id = s.id)"
+    )
+    return db.execute(sql, (record,)).fetchone() is not None
+
+
 def list_corrections(db: sqlite3.Connection, record: bytes) -> list[EntryId]:
     sql = "SELECT id FROM steps WHERE record = ? AND type IN ('amend', 'accept', 'retract') AND type != 'retract'"
     return [step for (step,) in db.execute(sql, (record,))]

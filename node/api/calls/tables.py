@@ -59,6 +59,7 @@ class ImportedRecordRow(TypedDict, total=False):
     handling: FieldValue
     tags: list[str]
     fields: Fields  # only on request
+    has_remarks: bool  # a comment or a file; only on request
 
 
 class ImportedRowsRequest(NodeRequest[list[ImportedRecordRow]]):
@@ -72,6 +73,7 @@ class ImportedRowsRequest(NodeRequest[list[ImportedRecordRow]]):
     records: Sequence[bytes] = ()
     digests: Sequence[bytes] = ()  # also find the records that have, or were signed with, such a `row_digest`
     with_fields: bool = False
+    with_remarks: bool = False
 
 
 class RegisterRow(TypedDict):

@@ -138,6 +138,7 @@ class _Plan:
                         self.outcome.refused[target.named] = _("its record has another proposal, which comes first")
                 elif id_ not in wanted and (changes := self._read_changes(target)) is not None:
                     wanted[id_] = target, changes
+        self._batch.selected = targets
         all_changes = [change for _target, changes in wanted.values() for change in changes]
         with prompting(_Reader()):
             obstacles = iter(list_obstacles(self._session, all_changes, self._batch))

@@ -133,7 +133,10 @@ def _show_and_ask(session: Session, effects: Effects, rows: ChangeRows, shown: P
 
 def _list_values(session: Session, changes: Sequence[RecordChange]) -> list[tuple[str, str]]:
     """Return a line for each field that is signed, and the words from which it was read, if any."""
-    return [(row.text, row.words) for change in changes for row in summarize(change, session.writing.typed_words)]
+    by_label: dict[str, list[tuple[str, str]]] = {}  # so that records which differ in one field read as one
+    for row in (row for change in changes for row in summarize(change, session.writing.typed_words)):
+        by_label.setdefault(row.label, []).append((row.text, row.words))
+    return [line for lines in by_label.values() for line in lines]
 
 
 def _list_differences(session: Session, changes: Sequence[RecordChange]) -> list[str]:

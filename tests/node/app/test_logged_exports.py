@@ -35,7 +35,8 @@ def test_bundle_names_one_record_and_may_have_held_all_but_the_later_ones(town):
     town.ok("export all.bundle --why 'for the ministry'")
     town.ok(f"fix {marked_afterwards} handling.tlp=AMBER", "Karimov")
     later = add_marked(town, "01A444AA")
-    (row,) = list_readings(town)
+    row, search_for_repeats = list_readings(town)
+    assert (search_for_repeats["command"], search_for_repeats["records"]) == ("fix", [])
     assert ([record["id"] for record in row["records"]], row["command"]) == ([latest], "export")
     for record in (oldest, marked_afterwards):
         assert "export  may have held this record" in town.ok(f"consultations {record}")

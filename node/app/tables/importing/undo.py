@@ -47,7 +47,7 @@ class UndoPlan:
         edition: str = "",
     ) -> None:
         self._session, self._reader, self._sentence, self._edition = session, reader, sentence, edition
-        reader.load([record for record, _entry in entries], with_fields=True)
+        reader.load([record for record, _entry in entries], with_fields=True, with_remarks=True)
         created = [record for record, entry in entries if record == entry and reader.stands(record)]
         self.kept: dict[bytes, str] = {}  # why something that the edition did to a record is not taken back
         self._keep_worked_on(created)
@@ -82,6 +82,9 @@ class UndoPlan:
         for work in find_work_on_rows(self._session, self._reader, created):
             if not (work.is_correction and work.is_own) or work.record in edited:
                 self.kept.setdefault(work.record, work.text)
+        for row in map(self._reader.rows.__getitem__, created):
+            if row["has_remarks"] and row["type"] != "alert":  # a remark must not keep somebody wanted by mistake
+                self.kept.setdefault(row["record"], _("It has a comment or a file."))
 
     def _take_back_accepted(self, facts: RecordFacts, proposal: str) -> Iterator[Step]:
         """Propose what the record said before its agency accepted a proposal. A declined one has changed nothing."""

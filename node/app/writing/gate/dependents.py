@@ -163,7 +163,7 @@ class _Finder:
         """Return a sentence if an exhibit is on its way, or with another unit than the one that has registered it."""
         if waiting := [str(move["give"].get("to")) for move in exhibit["moves"] if is_pending(move)]:
             text = _("{exhibit} has not been accepted by {taker} yet")
-            return text.format(exhibit=exhibit["exhibit_no"], taker=", ".join(waiting))
+            return text.format(exhibit=exhibit["exhibit_no"], taker=", ".join(dict.fromkeys(waiting)))
         if "gone" in exhibit or holding_units(exhibit) == [workplace_in(exhibit["author"])]:
             return ""
         return f"{exhibit['exhibit_no']}: {_('now at {unit}').format(unit=holder(exhibit))}"

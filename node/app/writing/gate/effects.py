@@ -72,6 +72,10 @@ class Gate:
             self._wanted.add_erased(alert)
         self._add_ending([record for record in records if record.type != "alert" and record.cause != "retracted"])
 
+    def add_selected(self, records: Sequence[Target]) -> None:
+        """Take in all records that a command for many is about, even those that stay as they are. Call it last."""
+        self._readers.add_selected(records)
+
     def _add_ending(self, records: Sequence[Target]) -> None:
         if records:
             self._ending |= dict.fromkeys(record.record for record in records)

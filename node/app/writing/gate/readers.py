@@ -1,6 +1,6 @@
 """Who can read what a plan writes."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
 from ledger.records.imported import row_content
@@ -8,8 +8,10 @@ from node.app.core.interaction import QuestionKind, YesOrNo
 from node.app.writing.change import RecordChange
 from node.app.writing.findings import RuleFinding
 from node.app.writing.protection import Protector
+from node.app.writing.target import Target
 from node.text.i18n import _
 from node.text.notices import Notice
+from protocol.codec import Value
 from protocol.field_meanings import FieldKind, texts_holding
 
 if TYPE_CHECKING:
@@ -75,11 +77,30 @@ class ReaderEffects:
             for key in map(hash, _list_new_texts(change)):
                 self._circles_by_text[key] = self._circles_by_text.get(key, frozenset()) | {circle}
 
+    def add_selected(self, records: Sequence[Target]) -> None:
+        """Take in all records that a command is about, after its changes. Some may have one of its texts already."""
+        if len({record.audiences for record in records}) < 2:
+            return
+        holding: dict[int, set[Circle]] = {}
+        for record in records:
+            for key in self._circles_by_text.keys() & {*map(hash, _list_lines(record.values))}:
+                holding.setdefault(key, set()).add(record.audiences)
+        for key, circles in holding.items():
+            is_news = (
+                all(is_wider(self._protector, new, circle) for circle in circles) for new in self._circles_by_text[key]
+            )
+            if any(is_news):
+                self._circles_by_text[key] |= circles
+
     def describe(self) -> list[str]:
-        """Return a sentence for each circle."""
+        """Return a sentence for each circle that has other people than those before it."""
         if self._circles.keys() == {frozenset()}:
             return [_("Every agency will read it.")]
-        sentences = [self._protector.planner.describe(_in_order(self._protector, one)) for one in self._circles if one]
+        protector, circles = self._protector, list[Circle]()
+        for circle in filter(None, self._circles):
+            if all(is_wider(protector, circle, other) or is_wider(protector, other, circle) for other in circles):
+                circles.append(circle)
+        sentences = [protector.planner.describe(_in_order(protector, circle)) for circle in circles]
         if frozenset() in self._circles:
             sentences.append(_("Every agency will read what goes on the records that are not sealed."))
         return sentences
@@ -102,11 +123,11 @@ def _list_new_texts(step: RecordChange) -> set[str]:
     if not step.assigned:  # the reason that an import gives is not typed
         return {str(step.fields[name]) for name in _TEXTS_OF_STEPS if step.typed.get(name) and name in step.fields}
     assigned = {name: value for name, value in row_content(step.assigned).items() if value is not None}
-    new, known = (
-        {line for _field, text in texts_holding(fields, *_FREE_TEXT_KINDS) for line in text.splitlines() if line}
-        for fields in (assigned, step.before)
-    )
-    return new - known
+    return _list_lines(assigned) - _list_lines(step.before)
+
+
+def _list_lines(fields: Mapping[str, Value]) -> set[str]:
+    return {line for _field, text in texts_holding(fields, *_FREE_TEXT_KINDS) for line in text.splitlines() if line}
 
 
 def _in_order(protector: Protector, circle: Circle) -> "list[Definition]":

@@ -59,7 +59,6 @@ class AlertRules(AddressedRules):
             yield from self._check_signal(change, change.target)
         if change.target is not None and change.target.end_cause and change.step != "sighting":
             yield from replaced_alert.check_remark(self.session, change, change.target)
-            yield from replaced_alert.check_mark(self.session, change, change.target)
         if change.target is not None and change.assigned and not change.target.is_masked:
             yield from self._check_correction(change, change.target)
         if not change.step:
@@ -218,7 +217,7 @@ class AlertRules(AddressedRules):
                 yield from warn_if_not_in_force(self.session, target.record.hex())
             elif target is not None and self._weakens(change, target):  # a person may expect those alerts to return
                 yield from map(stays_ended_notice, target.follows)
-            if target is not None and change.is_retraction:
+            if target is not None and change.is_retraction and not change.names.takes_back:  # an undo has said it
                 yield from _name_remaining_update(target)
             if target is not None and change.alters("handling") and not change.position:
                 yield from self._describe_moved_review(target)

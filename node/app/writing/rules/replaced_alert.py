@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from ledger.records.handling import handling_level, is_weaker
+from ledger.records.handling import is_weaker
 from node.app.core.interaction import QuestionKind
 from node.app.core.session import Session
 from node.app.writing.change import RecordChange
@@ -23,11 +23,6 @@ def check_remark(session: Session, step: RecordChange, alert: Target) -> Iterato
         text = _("This goes to all readers of the replaced alert {id}, without the protection of its update {update}.")
         notice = Notice(text.format(id=alert.short, update=update.short), is_alarm=True)
         yield RuleFinding(notice, QuestionKind.WIDER_READERS, _("Send it?"))
-
-
-def check_mark(session: Session, step: RecordChange, alert: Target) -> Iterator[RuleFinding]:
-    if step.alters("handling") and (update := find_latest_update(session, alert)):
-        yield from map(RuleFinding, warn_of_unmarked_update(handling_level(step.after.get("handling")), update))
 
 
 def warn_of_unmarked_update(mark: str, update: Target) -> Iterator[Notice]:

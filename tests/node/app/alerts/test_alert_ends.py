@@ -33,7 +33,7 @@ def follow(town, how, alert, words="Found", by="Karimov", at="mia-hq"):
 
 def follow_as_released(town, kind, alert, more=""):
     fields = f"kind={kind} status=actual to[]=scc-hq instruction=Old links[0].to={alert} links[0].relation={kind}s"
-    return town.json(f"add alert {fields} {more} --yes", "Karimov")["ids"][0]
+    return town.json(f"add alert {fields} {more} --yes --allow not-wanted", "Karimov")["ids"][0]
 
 
 def wanted(town, at="mia-hq"):
@@ -240,9 +240,8 @@ def test_merging_rival_updates_shows_no_marked_target_without_a_purpose(town):
 def test_marking_a_replaced_alert_says_that_its_updates_are_not_marked(town):
     alert = send(town)
     update = follow(town, "update", alert)
-    assert f"update {update[:7]} does not have the mark" in town.ok(
-        f"fix {alert} handling.tlp=AMBER --allow weaker-mark", "Karimov"
-    )
+    said = town.ok(f"fix {alert} handling.tlp=AMBER --allow weaker-mark", "Karimov")
+    assert update[:7] in said.partition("are not marked AMBER")[2]
     assert "does not have the mark" in town.ok(f"alert send --update {alert} Hush --yes", "Karimov")
 
 

@@ -145,5 +145,5 @@ def test_amber_strict_stays_in_the_agency_of_its_reader(town: Town) -> None:
 def test_red_update_is_not_handed_on_with_its_alert(town: Town) -> None:
     alert = write(town, "alert send --sealed --yes --to scc-hq Stop")
     update = write(town, f"alert send --update {alert} --yes 'The driver is our source'")
-    town.ok(f"fix {update} handling.tlp=RED", "Karimov")
+    town.ok(f"fix {update} handling.tlp=RED --allow weaker-mark", "Karimov")
     assert f"{update[:7]} is marked RED" in town.refused(f"tell {alert} --to Umarov --yes", "Tosheva")

@@ -153,10 +153,10 @@ def test_takeover_that_was_cut_short_is_finished_by_repeating_it(
 ) -> None:
     first, sign_changes = offer(town, protection), write_path.sign_changes
 
-    def fail(session, changes, *more):
+    def fail(session, changes, *more, **options):
         if any(change.step == last_step for change in changes):
             raise LocalError("the power is cut")
-        return sign_changes(session, changes, *more)
+        return sign_changes(session, changes, *more, **options)
 
     with monkeypatch.context() as patch:
         patch.setattr(write_path, "sign_changes", fail)
@@ -226,7 +226,7 @@ def test_giver_is_offered_to_share_and_its_limits_follow_the_case(town: Town) ->
     assert "share it first" in town.refused(transfer, "Karimov")
     with answering("yes", "yes") as questions:
         town.ok(transfer, "Karimov")
-    assert questions[1] == "Share «intelligence report: 1, shared-tip» with scc/scc-hq?"
+    assert questions[0] == "Share «intelligence report: 1, shared-tip» with scc/scc-hq?"
     put_report(town, first, "kept-tip", "handling.tlp=RED --to Saidov")
 
     assert "sealed for others or not on this node: 1" in town.ok(f"step {first} takeover", "Tosheva")

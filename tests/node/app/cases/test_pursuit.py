@@ -118,7 +118,7 @@ def send_another(**fields):
 def test_stop_of_a_mistyped_plate_is_no_stop_of_the_corrected_one(town):
     alert = send_another()
     TOSHEVA.step(alert, "sighting", outcome="stopped", target=PLATE)
-    town.ok(f"alert send --update {alert} --target 70D346EA Stop --yes", "Karimov")
+    town.ok(f"alert send --update {alert} --target 70D346EA --drop-target {PLATE} Stop --yes", "Karimov")
     assert "STOPPED" not in read(town, "find 70D346EA")
     news = town.ok("news", "Karimov")
     assert ("NOT AMONG THE PRESENT TARGETS" in news, "alert cancel" in news) == (True, False)
@@ -173,9 +173,9 @@ def test_one_answer_at_a_handover_shares_no_red_record(town):
 
 @pytest.mark.medium
 def test_story_shows_the_update_that_gives_its_unlinked_alert_another_target(town, case, alert, protection):
-    own = send_another(**protection)
-    town.ok(f"alert send --update {alert} 'Other truck' --target {OTHER_PLATE} --yes {WHY}", "Karimov")
-    update = town.json(f"alert send --update {own} 'New plate' --target 30X555AA --yes {WHY}", "Karimov")["ids"][0]
+    own, instead = send_another(**protection), f"--drop-target {PLATE} --yes {WHY}"
+    town.ok(f"alert send --update {alert} 'Other truck' --target {OTHER_PLATE} {instead}", "Karimov")
+    update = town.json(f"alert send --update {own} 'New plate' --target 30X555AA {instead}", "Karimov")["ids"][0]
     TOSHEVA.step(update, "sighting", outcome="stopped", target="30X555AA", place="Qarshi")
     story = read(town, f"show {case}")
     assert [story.count(text) for text in ("New plate", "Other truck", "Qarshi")] == [1, 0, 0]

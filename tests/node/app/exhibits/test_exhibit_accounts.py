@@ -351,7 +351,7 @@ def test_retracting_an_exhibit_hides_no_result(in_laboratory):
     case = bag.write("Karimov", "add case title=Burgut status=open")
     bag.town.ok(f"link {bag.seizure} {case} --relation part_of", "Karimov")
     report(bag, "no drug")
-    bag.write("Karimov", f"retract {bag.id} mistake")
+    bag.write("Karimov", f"retract {bag.id} mistake --allow custody")
     for text in (bag.town.page(bag.seizure), bag.town.page(case), bag.first_page(record=bag.seizure)):
         assert "has found no drug" in " ".join(text.split())
 
@@ -524,7 +524,7 @@ def test_neither_a_remark_nor_a_retraction_takes_a_loss_out_of_the_case(town, in
 
 @pytest.mark.medium
 def test_retracting_a_seizure_names_the_exhibit_whose_results_it_takes_along(town, in_laboratory):
-    assert f"Exhibit {in_laboratory.id[:7]} names" in town.ok(f"retract {in_laboratory.seizure} twice", "Karimov")
+    assert f"Exhibit {in_laboratory.id[:7]} names" in town.refused(f"retract {in_laboratory.seizure} twice", "Karimov")
 
 
 def test_marked_exhibit_is_not_passed_over_in_silence(town):

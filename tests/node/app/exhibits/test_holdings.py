@@ -76,7 +76,7 @@ def test_a_retracted_exhibit_stays_with_the_unit_that_awaits_or_holds_it(
     exhibit = give_to_customs(town, "E-77", options, is_taken=False)
     mistake = write(town, f"add evidence exhibit_no=E-78 object=bag seal_no=A2 net_mass_g=1 {options}")
     for record in (exhibit, mistake):
-        write(town, f"retract {record} gone --keep-text")
+        write(town, f"retract {record} gone --keep-text --allow custody")
     board = town.json("evidence list")
     assert (find_row(board["rows"], exhibit)["retracted"], find_row(board["rows"], mistake)) == ("gone", {})
     assert board["total"] == len(board["rows"])
@@ -96,7 +96,7 @@ def test_an_erased_exhibit_stays_without_its_text_with_those_who_hold_or_await_i
         for officer in ("Karimov", "Yusupov")
     )
     for key, state in (("Karimov", "closed"), ("mia", "erased")):
-        warned = town.ok(f"erase {held} {given} {own} {team} --reason expired --yes", key)
+        warned = town.ok(f"erase {held} {given} {own} {team} --reason expired --yes --allow custody", key)
         assert re.findall(r"Exhibit (\w{7})\w* is on its way from mia-hq to scc-hq", warned) == [given[:7]]
         on_its_way = f"its text was {state} on its way from mia-hq to scc-hq; it waits for nobody"
         town.carry("mia-hq", "scc-hq")
@@ -127,7 +127,9 @@ def test_only_readers_learn_who_holds_an_erased_sealed_exhibit(town: Town) -> No
     write(town, f"evidence give {exhibit} --to Karimov --seal A1 --mass 3", "Tosheva")
     town.ok(f"certify {town.card('Chief', 'scc', 'scc-hq', more='--role coordinator')}", "scc")
     write(town, f"comment {exhibit} seen", "Tosheva")  # that gives the newcomer the keys
-    assert "on its way from scc-hq to mia-hq" in town.ok(f"erase {exhibit} --reason expired --yes", "Chief")
+    assert "on its way from scc-hq to mia-hq" in town.ok(
+        f"erase {exhibit} --reason expired --yes --allow custody", "Chief"
+    )
     town.carry("mia-hq", "scc-hq", "imt-4")
     row = find_row(town.json("evidence list", at="scc-hq")["rows"], exhibit)
     assert (row["held_by"], row["awaited_by"]) == (["scc-hq"], ["mia-hq"])
@@ -137,11 +139,11 @@ def test_only_readers_learn_who_holds_an_erased_sealed_exhibit(town: Town) -> No
 @pytest.mark.medium
 def test_a_cancelled_order_no_longer_says_who_holds_an_exhibit(town: Town) -> None:
     exhibit = give_to_customs(town, "E-81")
-    town.ok(f"erase {exhibit} --reason expired --yes", "Karimov")
+    town.ok(f"erase {exhibit} --reason expired --yes --allow custody", "Karimov")
     town.ok(f"erase {exhibit} --undo --reason mistake --yes", "Karimov")
     write(town, f"evidence give {exhibit} --to mia-hq --seal A1 --mass 3200", "Tosheva")
     write(town, f"evidence take {exhibit} --seal A1 --mass 3200")
-    town.ok(f"erase {exhibit} --reason expired --yes", "Karimov")
+    town.ok(f"erase {exhibit} --reason expired --yes --allow custody", "Karimov")
     assert not find_row(town.json("evidence list")["rows"], exhibit)
 
 
@@ -153,7 +155,7 @@ def test_an_erased_sealed_exhibit_stays_with_its_holder_if_the_order_names_nobod
     write(town, f"evidence give {returned} --to mia-hq --seal A1 --mass 3200", "Tosheva")
     write(town, f"evidence take {returned} --seal A1 --mass 3200")
     for key, state in (("Karimov", "closed"), ("mia", "erased")):
-        town.ok(f"erase {held} {returned} --reason expired --yes", key)
+        town.ok(f"erase {held} {returned} --reason expired --yes --allow custody", key)
         board = town.json("evidence list")
         assert (holding_units(find_row(board["rows"], held)), find_row(board["rows"], returned)) == (["scc-hq"], {})
         assert board["total"] == len(board["rows"])
@@ -179,12 +181,12 @@ def test_a_take_that_an_order_missed_moves_the_exhibit_or_makes_its_holder_uncer
     between, after = (give_to_customs(town, number, readers, is_taken=False) for number in ("E-41", "E-42"))
     write(town, f"comment {between} seen", "Tosheva")  # that gives the newcomer the keys
     town.carry("mia-hq", "scc-hq")
-    town.ok(f"erase {between} {after} --reason expired --yes", "Karimov")
-    town.ok(f"erase {after} --reason expired --yes", "mia")
+    town.ok(f"erase {between} {after} --reason expired --yes --allow custody", "Karimov")
+    town.ok(f"erase {after} --reason expired --yes --allow custody", "mia")
     for exhibit in (between, after):
         town.ok(f"evidence take {exhibit} --seal A1 --mass 3200", taker, "scc-hq")
     town.carry("scc-hq", "mia-hq")
-    town.ok(f"erase {between} --reason expired --yes", "mia")
+    town.ok(f"erase {between} --reason expired --yes --allow custody", "mia")
     town.carry("mia-hq", "scc-hq")
     for home in ("mia-hq", "scc-hq"):
         rows = town.json("evidence list", at=home)["rows"]

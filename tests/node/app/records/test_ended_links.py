@@ -25,11 +25,11 @@ def list_ends(town, record):
 @pytest.mark.medium
 def test_tie_ends_while_the_other_record_is_closed_and_can_be_taken_back(town):
     stays, gone = tie()
-    town.ok(f"erase {gone} --reason mistake --yes", "Karimov")
+    town.ok(f"erase {gone} --reason mistake --yes --allow ended-tie", "Karimov")
     assert "ENDED: that record is closed" in town.page(stays)
     town.ok(f"erase {gone} --undo --reason mistake --yes", "Karimov")
     assert list_ends(town, stays) == [""]
-    town.ok(f"erase {gone} --reason mistake --yes", "Karimov")
+    town.ok(f"erase {gone} --reason mistake --yes --allow ended-tie", "Karimov")
     assert "the tie has ended" in town.ok(f"same {gone} {stays} --remove", "Karimov")
     assert list_ends(town, stays) == ["closed"]  # it is the word of scc
     town.ok(f"same {gone} {stays} --remove", "Tosheva")
@@ -41,7 +41,7 @@ def test_tie_ends_while_the_other_record_is_closed_and_can_be_taken_back(town):
 def test_tie_to_an_erased_person_has_ended_for_a_program_another_agency_and_the_page(town, readers):
     stays, gone = tie(readers=readers)
     for key in ("Karimov", "mia"):
-        town.ok(f"erase {gone} --reason mistake --yes", key)
+        town.ok(f"erase {gone} --reason mistake --yes --allow ended-tie", key)
     town.carry("mia-hq", "scc-hq")
     assert "ENDED: that record was erased" in town.page(stays, "Tosheva", "scc-hq")
     client = hamkor.Client("scc-hq", key="Tosheva.key", passphrase=PASSPHRASE)

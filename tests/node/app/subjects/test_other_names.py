@@ -251,7 +251,8 @@ def test_retracting_or_erasing_a_record_first_shows_the_ties_that_end(town):
     town.ok(f"retract {theirs} --undo", "Tosheva")
     with answering("no"):
         assert "This ends the statement of mia" in town.refused(f"erase {step} --reason wrong", "Karimov")
-    assert f"This ends the ties of {ours[:7]}" in town.ok(f"erase {ours} --reason wrong --yes", "Karimov")
+    assert f"This ends the ties of {ours[:7]}" in town.refused(f"erase {ours} --reason wrong --yes", "Karimov")
+    town.ok(f"erase {ours} --reason wrong --yes --allow ended-tie", "Karimov")
     assert town.followed(third).keys().isdisjoint([ours])
 
 

@@ -474,7 +474,7 @@ def test_look_up_of_a_phone_or_passport_lists_the_alert_that_wants_a_part_of_it(
 @pytest.mark.medium
 def test_update_says_which_plate_was_wanted_only_by_the_earlier_text(town):
     alert = town.json("alert send --to scc-hq 'Stop 20A555BB' --yes", "Karimov")["ids"][0]
-    assert "20A555BB: no longer wanted" in town.ok(
+    assert "Will no longer be wanted: 20A555BB" in town.ok(
         f"alert send --update {alert} Armed --yes --allow not-wanted", "Karimov"
     )
 

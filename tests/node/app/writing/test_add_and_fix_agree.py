@@ -61,7 +61,7 @@ ONLY_FOR_CORRECTIONS = re.compile(
 # Whether the comparison was complete. It is made for every new operation, but for a correction only if that moves it.
 OF_COMPARISON = re.compile("whether other operations overlap|operations overlap: talk|not heard from|no connection to")
 # These are refused for a new alert, but they end an old one.
-ENDINGS = {("valid_until", BY_KIND["time"][0]), ("kind", "CANCEL")}
+ENDINGS = {("valid_until", BY_KIND["time"][0]), ("kind", "CANCEL"), ("status", "TEST")}
 FIELDS = [
     (type_name, name)
     for type_name in type_names()

@@ -99,7 +99,8 @@ def play(town, case, ending):
         assert town.run(fill(case.line), case.by)[0] == 0
         assert town.json("status")["entries"] == entries, "the state held already"
     for alert in (row for row in after.values() if row["type"] == "alert" and row["record_state"] == "stands"):
-        town.ok(f"retract {alert['id']} Done", "Karimov")  # so that its plates are not wanted in the next round
+        # So that its plates are not wanted in the next round.
+        town.ok(f"retract {alert['id']} Done --allow not-wanted", "Karimov")
     return status
 
 
@@ -115,7 +116,7 @@ def test_a_command_makes_the_difference_that_it_shows(town, command, number):
     case = CASES[command][number]
     Path("table.csv").write_text(TABLE)
     Path("map.toml").write_text(MAP)
-    for ending in [None, *ENDINGS.get(case.type, ()), "retract {id} Wrong"]:
+    for ending in [None, *ENDINGS.get(case.type, ()), "retract {id} Wrong --allow open-items --allow custody"]:
         try:
             status = play(town, case, ending)
         except AssertionError as error:

@@ -74,6 +74,14 @@ def test_one_text_for_records_with_different_readers(town, command, other, kind)
     stops_at(town, kind, command.format(" ".join(ids)))
 
 
+@pytest.mark.parametrize(("other", "kind"), [("", "publish"), ("--to scc-hq", "wider-readers")])
+def test_text_that_one_of_the_records_has_already(town, other, kind):
+    secret = write(town, f"{REPORT} narrative=Qaldirgoch --to mia-hq")
+    known = write(town, f"{REPORT} narrative=Burgut {other}")
+    town.ok(f"fix {secret} {known} narrative+=Burgut", "Karimov")  # nobody new reads that
+    stops_at(town, kind, f"fix {secret} {known} narrative+=Qaldirgoch")
+
+
 def test_plain_record_that_only_a_sealed_comment_selects(town):
     car = write(town, f"add vehicle plate={A}")
     write(town, f"comment {car} Qaldirgoch --to mia-hq")
@@ -319,6 +327,25 @@ def test_undo_keeps_and_names_what_was_worked_on(town, readers):
     undone = town.json("import --undo journal.csv", "Karimov")
     assert (undone["retracted"], sorted(undone["kept"])) == (1, sorted([heroin, opium]))
     assert [bool(show(town, id_).get("retracted")) for id_ in (heroin, opium, hashish)] == [False, False, True]
+
+
+@pytest.mark.parametrize("readers", [pytest.param("", marks=pytest.mark.medium), "--to mia,scc"])
+def test_undo_keeps_a_record_with_a_comment_that_stands(town, readers):
+    import_journal(town, readers, rows=2)
+    heroin, opium = (find_seizure(town, drug) for drug in ("heroin", "opium"))
+    write(town, f"comment {heroin} 'We know him'", "Tosheva")
+    write(town, f"retract {write(town, f'comment {opium} Slip', 'Tosheva')} wrong", "Tosheva")
+    undone = town.json("import --undo journal.csv", "Karimov")
+    assert (undone["retracted"], undone["kept"]) == (1, [heroin])
+
+
+def test_undo_of_a_list_ends_a_search_with_a_comment_and_names_an_update_once(town):
+    import_list(town, [A, B])
+    first, second = (town.json(f"find {plate}", "Karimov")["hits"][0]["id"] for plate in (A, B))
+    write(town, f"comment {first} Seen", "Tosheva")
+    write(town, f"alert send --update {second} --target {C} Also")
+    said = town.ok("import --undo list.csv --yes", "Karimov")
+    assert (wanted(town), said.count("This does not end the update")) == ([B, C], 1)
 
 
 def test_undone_and_gone_sealed_rows_are_hidden(town):
