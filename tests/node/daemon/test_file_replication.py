@@ -33,7 +33,7 @@ def office(tmp_path: Path) -> Iterator[Office]:
 def attach(office: Office, *more: str) -> tuple[str, str]:
     """The ids of a new record, and of the step that attaches the photo."""
     record = office.write(0, "add", "case", "title=photos", *more, by=0)
-    return record, office.write(0, "attach", record, office.folder / "photo.jpg", by=0)
+    return record, office.write(0, "attach", record, office.folder / "photo.jpg", "--allow=position", by=0)
 
 
 def only_here(node: Node) -> object:

@@ -65,7 +65,7 @@ def test_an_account_that_only_uses_a_node_attaches_and_fetches_by_way_of_it(
         for at, record in enumerate((told, office.write(1, "add", "case", "title=open", by=0))):
             folder = tmp_path / str(at)
             folder.mkdir()
-            office.ok(1, "attach", record, photo, by=0)
+            office.ok(1, "attach", record, photo, "--allow=position", by=0)
             assert office.ok(1, "fetch", record, "-o", folder, by=0) == "photo.jpg\n"
             assert (folder / "photo.jpg").read_bytes() == photo.read_bytes()
         status, _, error = office.run(1, "fetch", told, "-o", tmp_path, by=1)

@@ -73,7 +73,7 @@ def test_a_file_is_fetched_from_a_node_that_had_no_link_with_the_asker(office: O
     photo.write_bytes(Random(35).randbytes(300_000))
     folder.mkdir()
     record = office.write(VEHICLE, "add", "case", "title=with a photo", by=0)
-    step = office.write(VEHICLE, "attach", record, photo, by=0)
+    step = office.write(VEHICLE, "attach", record, photo, "--allow=position", by=0)
     until(lambda: office.run(FAR, "show", step)[0] == 0, "the step is there")
     assert linked(office, FAR) == ["node-1"]
     assert office.ok(FAR, "fetch", record, "-o", folder) == "photo.jpg\n"

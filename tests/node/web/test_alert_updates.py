@@ -62,5 +62,5 @@ def test_open_update_form_keeps_the_target_that_a_colleague_adds_meanwhile(units
     update = window.send(f"/r/{alert}/update", form, press=[AGREE]).removeprefix("/r/")
     assert sorted(units.run("tosheva", "show", update)["fields"]["targets"]) == ["01A446AA", "01A447AA"]
 
-    units.write("tosheva", "fix", update, "handling.tlp=AMBER")
+    units.write("tosheva", "fix", update, "handling.tlp=AMBER", "--allow=weaker-mark")
     assert update in window.request("GET", f"/r/{alert}/update", Accept="application/json").json["go"]

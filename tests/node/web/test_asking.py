@@ -153,7 +153,7 @@ def test_a_sealed_record_from_the_page_is_offered_a_watch_unless_it_is_red(netwo
 
     def write(plate: str, tlp: str, *press: str) -> str:
         form = {"plate": plate, ":tlp": tlp, ":readers": "Umarov"}
-        return window.get(window.send("/new/vehicle", form, press=[AGREE, *press]))
+        return window.get(window.send("/new/vehicle", form, press=press or [AGREE]))
 
     def targets(plate: str) -> list[str]:
         return [row["mode"] for row in network.json("mia-1", "Tosheva", "hits", plate)["rows"]]

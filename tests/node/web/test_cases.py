@@ -85,7 +85,7 @@ def test_every_output_tells_the_same_story_and_follows_changes(units: Units, win
     for output in outputs(units, window, case):
         assert all(fact in output for fact in ("A dealer in Denov", "It had dried", "RETRACTED", "opium 2 kg"))
         assert not re.search("no exhibit|no answer|No explanation that you can read for|heroin 2", output)
-    units.write("karimov", "retract", late, "the wrong case number")
+    units.write("karimov", "retract", late, "the wrong case number", "--allow=custody")
     for output in outputs(units, window, case):
         assert "now at imt-4" in output, "the exhibit of a retracted seizure is still somebody's to keep"
     units.run("karimov", "erase", late, "--ground=unfounded", "--reason=a mistake", "--yes")

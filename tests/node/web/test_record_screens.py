@@ -86,7 +86,7 @@ def test_main_action_leads_from_a_seizure_to_the_end_of_its_case(units: Units, w
     units.write("karimov", "fix", case, "title=Sack")
     assert main_action(window, case) == "Decide"
     assert main_action(window, units.write("karimov", "add", "case", "title=Theirs")) == "Give a task"
-    units.write("tosheva", "retract", seizure, "entered twice")
+    units.write("tosheva", "retract", seizure, "entered twice", "--allow=custody")
     assert main_action(window, seizure) == "Restore the record"
 
 
@@ -137,7 +137,7 @@ def test_form_begins_with_what_and_ends_with_its_readers(window: Window, type_na
 def test_question_from_a_sealed_case_gives_one_banner(window: Window) -> None:
     case = window.send("/new/case", {"title": "Omega", ":readers": "imt-4, oct"}, press=[AGREE])
     form = form_inputs(window.follow(f"{case}/new/rfi")) | {"to": "oct", "question": "Is it known?"}
-    screen = window.get(window.send("/new/rfi", form, press=[AGREE, "Go on without sharing"]))
+    screen = window.get(window.send("/new/rfi", form, press=["Go on without sharing"]))
     assert part(screen, "<main", 'id="screen"').count('class="notice') == 1
     shown, _summary, folded = part(screen, 'id="outcome"', "</div>").partition("<summary>")
     assert "is now in the case «Omega»" in text_of(shown).replace(f"{case[3:10]} ", "")

@@ -94,7 +94,7 @@ def test_form_that_copies_another_agencys_limited_record_says_so_even_if_its_lin
 @pytest.mark.medium
 def test_form_that_a_sealed_update_has_overtaken_names_that_update(town, window):
     alert = send(KARIMOV, "scc-hq", "25L901AA")
-    update = town.json(f"alert send --update {alert} --sealed More --yes", "Karimov")["ids"][0]
+    update = town.json(f"alert send --update {alert} --sealed More --yes --allow not-wanted", "Karimov")["ids"][0]
     answer = window.post(f"/r/{alert}/step/sighting", {"outcome": "stopped", "target": "25L901AA", "text": "informer"})
     assert update[:7] in window.get(answer.json["go"])
     assert "informer" not in town.ok(f"show {alert}", "Karimov")

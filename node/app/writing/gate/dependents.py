@@ -42,7 +42,7 @@ class Dependent(NamedTuple):
     record: bytes
     kind: QuestionKind  # of the risk to end that record
     notice: Notice
-    is_own: bool = False  # the officer's own, so that only an undo spares it
+    is_own: bool = False  # the officer's, or a correction by the record's writer, so only an undo spares it
     is_correction: bool = False
     own_record: bytes = b""  # if the work is a record itself, which the same plan may end too
 
@@ -114,11 +114,12 @@ class _Finder:
         corrected = {target.record: target for target in records if _list_live_corrections(target)}
         for target, history in self._load_histories([*corrected.values()]):
             live = _list_live_corrections(target)
+            own_keys = {self._own_key, *(step["author"]["key"] for step in history if step["step"] == "created")}
             for step in (
                 step for step in history if is_edit(step) and any(op.startswith(step["short"]) for op in live)
             ):
                 # What was accepted is the proposing agency's correction, whoever has signed the acceptance.
-                is_own = step["author"]["key"] == self._own_key and step["step"] == "amend"
+                is_own = step["author"]["key"] in own_keys and step["step"] == "amend"
                 text = _("{who} has corrected it.").format(who=who_of(step))
                 yield self._describe(target, QuestionKind.OPEN_ITEMS, text)._replace(is_own=is_own, is_correction=True)
         for target in records:

@@ -228,7 +228,7 @@ def test_file_is_fetched_only_when_asked_resumed_after_a_cut_and_verified(office
     record = office.write(0, "add", "case", "title=Foto", by=0)
     content = b"".join(index.to_bytes(4, "big") * 256 for index in range(2300)) + b"end"  # nine chunks of 256 KiB
     (tmp_path / "foto.jpg").write_bytes(content)
-    office.both(office.write(0, "attach", record, tmp_path / "foto.jpg", by=0))
+    office.both(office.write(0, "attach", record, tmp_path / "foto.jpg", "--allow=position", by=0))
     assert f"foto.jpg ({len(content)} B, not fetched)" in office.ok(1, "show", record)
     assert not office.nodes[1].home.files_path.exists()
     with office.apart():

@@ -110,7 +110,7 @@ def test_sender_is_told_of_a_target_that_gets_no_watch(net: HitNetwork) -> None:
     assert "no watch" not in run("fix", alert, "instruction=Only watch")
     said = run("alert", "send", "--update", alert, "--target=30E222BB", "--target=30E333BB", "--yes")
     assert ("starts no watch for 30E333BB," in said, "ends no watch" in said) == (True, False)
-    said = run("alert", "send", "--update", alert, "--target=30E333BB", "--yes")
+    said = run("alert", "send", "--update", alert, "--drop-target=30E222BB", "--yes")
     assert "ends no watch of 30E222BB" in said
     said = run(
         "alert", "send", "--to=scc-post", "Go", "--target=Ergashev Bobur, Nexia 2008", "--sealed", "--yes", "--hit"

@@ -170,7 +170,8 @@ def test_a_search_says_at_once_that_the_link_is_dead(sit, office):
 @pytest.mark.medium
 def test_answer_back_goes_to_who_answered_and_stands_on_their_first_screen(sit, office):
     screen = sit(0, "ask", typed=["UNIT 1", "Whose Damas?"])
-    assert "To unit-1. Every agency will read it. For these units only: hamkor ask unit-1 --sealed" in screen
+    assert "Every agency will read it. For these units only: hamkor ask unit-1 --sealed" in screen
+    assert "To unit-1. Every agency will read it." in screen
     asked = id_in(screen)
     assert "erases" not in sit(1, "reply", asked, "Ours")
     sit(1, "news")

@@ -35,8 +35,8 @@ def chain(town):
         return town.json(line, "Karimov")["ids"][0]
 
     first = write(f"alert send --to=imt-4 --target {FIRST_PLATE} --yes Stop it")
-    second = write(f"alert send --update {first} --target {ADDED_PLATE} --yes New plates")
-    third = write(f"alert send --update {second} --target 01C999CA --yes Changed again")
+    second = write(f"alert send --update {first} --target {ADDED_PLATE} --drop-target {FIRST_PLATE} --yes New plates")
+    third = write(f"alert send --update {second} --target 01C999CA --drop-target {ADDED_PLATE} --yes Changed again")
     return SimpleNamespace(town=town, write=write, ids=[first, second, third])
 
 
@@ -87,7 +87,7 @@ def test_who_received_the_end_is_listed_although_the_cancellation_was_erased(cha
 
 
 def test_marked_update_is_listed_only_for_a_purpose(chain):
-    chain.town.ok(f"fix {chain.ids[2]} handling.tlp=AMBER", "Karimov")
+    chain.town.ok(f"fix {chain.ids[2]} handling.tlp=AMBER --allow weaker-mark", "Karimov")
     answer = chain.town.json(f"consultations {FIRST_PLATE}")
     assert ([record["id"] for record in answer["records"]], answer["marked_left_out"]) == (chain.ids[:2], 1)
     assert listed(chain.town, chain.ids[2]) == chain.ids[2:], "what it updates is part of its content"

@@ -225,6 +225,13 @@ def test_own_work_and_a_colleagues_mark_are_no_risk(town):
     assert f"Exhibit {exhibit[:7]} names this seizure" in town.ok(f"retract {seizure} twice --why check", "Karimov")
 
 
+def test_writers_own_correction_does_not_stop_a_colleague(town):
+    seizure = write(town, SEIZURE)
+    write(town, f"fix {seizure} place=Denov")
+    write(town, f"retract {seizure} twice", "Saidov")
+    assert show(town, seizure)["retracted"] == "twice"
+
+
 def test_open_proposal_hangs_on_a_record_but_one_to_retract_it_does_not(town):
     first, second = write(town, f"add vehicle plate={A}"), write(town, f"add vehicle plate={B}")
     write(town, f"fix {first} make=MAN", "Tosheva")
