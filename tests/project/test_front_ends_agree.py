@@ -8,7 +8,7 @@ import json
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import redirect_stderr, redirect_stdout
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from html import unescape
 from typing import Any
 
@@ -21,6 +21,7 @@ from node.cli.toplevel.dispatch import dispatch
 from node.cli.toplevel.parser import parse
 from node.text.notices import Notice, notice_of
 from node.text.prompter import Prompter, prompting
+from node.text.review import Review
 from tests.support.cluster import seeded
 from tests.support.page_world import OFFICERS, Units, Window, buttons, running_units, serving, with_ids
 
@@ -43,6 +44,7 @@ class Task:
 
 SEND_BUTTON = "Send it?"  # where the terminal asks this, the page has the button of its form
 SUMMARY_QUESTION = "Is this right?"
+SEAL_QUESTION = "Send it sealed, for these units only?"  # the page has that choice in its form
 DECLINED = "(the officer said no)"
 SEIZURE = {"seized_at": "14.03.2025 22:40", "place": "Termiz", "items": "geroin 2 kg kukun"}
 INTEL = {"narrative": "Lochin says Friday", "report_no": "7", "source_grade": "A", "info_grade": "1"}
@@ -224,11 +226,17 @@ class Officer(Prompter):
     def notify(self, notice: Notice) -> None:
         self.shown += [] if notice.kind == "summary" else notice.text.splitlines()
 
+    def review(self, review: Review) -> bool:
+        """The page draws the rows before a question as its summary, and `signed` compares what they describe."""
+        return super().review(replace(review, rows=None) if review.questions else review)
+
     def choose(self, question: str, options: Sequence[str]) -> int:
         self.shown.append(question)
         return options.index(self.pick(options))
 
     def agree(self, question: str, *, default: bool) -> bool:
+        if question == SEAL_QUESTION:
+            return False
         return question in (SEND_BUTTON, SUMMARY_QUESTION) or self.choose(question, ("Yes", "No")) == 0
 
     def pick(self, options: Sequence[str]) -> str:
@@ -256,7 +264,8 @@ def on_the_page(window: Window, task: Task, ids: list[str], officer: Officer) ->
     form: dict[str, Any] = {name: text.format(*ids) for name, text in task.form.items()} | {":answer": []}
     while "dialog" in (reply := window.post(task.address.format(*ids), form).json):
         shown = paragraphs(reply["dialog"], r'<p (?:id="asked"|class="text(?! summary))')
-        if shown[-1:] == [SUMMARY_QUESTION]:  # the screen that follows repeats what stood above it
+        if shown[-1:] == [SUMMARY_QUESTION]:
+            officer.shown += shown[:-1]
             form[":answer"] += buttons(reply["dialog"]).values()
             continue
         officer.shown += shown
@@ -349,6 +358,6 @@ def test_terminal_and_page_sign_and_warn_alike(
     terminal, page = perform(terminal_units, task, None), perform(page_units, task, window)
     assert page.signed == terminal.signed
     page_warnings = [line for line in page.warnings if line not in terminal.result and not line.startswith("Signed: ")]
-    assert sorted(page_warnings) == sorted(terminal.warnings)  # the page's banner puts its details last
+    assert {*page_warnings} == {*terminal.warnings}  # the banner after a review repeats some, in another order
     assert bool(page.signed) == task.signs
     assert task.warns in "\n".join(page.warnings)

@@ -23,6 +23,7 @@ from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.text.labels import code_label
 from node.text.notices import Notice
+from node.text.prompter import current_prompter
 from node.text.review import ReviewQuestion
 from protocol.codec import Value
 lazy from node.app.forms.end_times import parse_end
@@ -112,7 +113,8 @@ def write_message(
     sealing, or before the prompt for their passphrase.
     """
     shown = batch.shown
-    has_choice = audience is Audience.NOT_CHOSEN and session.is_answering and session.passphrase_fd is None
+    is_open = audience is Audience.NOT_CHOSEN and current_prompter().can_type_commands  # a form has offered the choice
+    has_choice = is_open and session.is_answering and session.passphrase_fd is None
     if has_choice and session.open_signer(session.key[0]) is not None:
         shown.confirms = True
     if has_choice:

@@ -5,7 +5,6 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from ledger.records.field_values import names
-from ledger.records.view import summary
 from node.api.calls.status import StatusRequest
 from node.api.request import send
 from node.app.core.interaction import YesOrNo, can_ask, hold_review, insist, is_question_open, notify, planning
@@ -22,6 +21,7 @@ from node.text.notices import Notice
 from node.text.prompter import id_and_name
 from node.text.review import ChangeRow, Review, ReviewQuestion
 from protocol import list_limits
+lazy from ledger.records.view import summary
 lazy from node.app.writing.summary import summarize
 
 _NAME_CHARS_MAX: Final = 60

@@ -75,5 +75,5 @@ def test_result_with_another_drug_offers_the_correction_until_it_is_made(town, w
 def test_printed_case_lists_the_files_of_its_records(town, window):
     case, car = KARIMOV.add("case", title="Files"), KARIMOV.add("vehicle", plate="01A777BC")
     town.ok(f"link {car} {case} --relation part_of", "Karimov")
-    town.ok(f"attach {car} charter --yes", "Karimov")
+    town.ok(f"attach {car} charter --yes --allow position", "Karimov")
     assert "charter (SHA-256" in read(window.get(f"/r/{case}/paper")).partition("Attached files")[2]
