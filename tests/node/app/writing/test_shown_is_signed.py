@@ -6,6 +6,7 @@ What a command shows is the difference that it makes. If it fails, or says that 
 import json
 import re
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 
@@ -19,7 +20,7 @@ ENDINGS = {  # the ways in which a record of a type ends
     "alert": [
         "alert cancel {id} Found",
         "alert send --update {id} Armed",
-        "fix {id} status=test --allow not-wanted",
+        "fix {id} valid_until=2025-01-01 --allow not-wanted",
     ],
     "case": ["fix {id} status=closed --allow open-items"],
     "intel": ["fix {id} expires_at=2025-01-01"],
@@ -70,7 +71,8 @@ def play(town, case, ending):
         if (line, by) == CONFLICT:
             make_conflict(town, ids["id"])
         else:
-            town.ok(fill(line), by)
+            with patch("node.app.writing.rules.common.wall_ms", return_value=0):  # so that an end may be in the past
+                town.ok(fill(line), by)
     before, entries = read_all(town), town.json("status")["entries"]
     status, out, err = town.run(fill(case.line), case.by)
     after, is_signed = read_all(town), town.json("status")["entries"] > entries
