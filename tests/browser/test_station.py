@@ -93,7 +93,7 @@ def test_photo_is_attached_to_a_seizure_and_a_file_comes_back(
         officer.click(".camera")
         officer.see("[type=file][capture=environment][accept='image/*']")
     report = "report.docx" if kind == "firefox" else "report.pdf"  # Firefox would open that in a tab above ours
-    for name, content in (("image.png", PHOTO), (report, bytes(3 << 20))):
+    for name, content in (("image.png", PHOTO), (report, b"%PDF".ljust(3 << 20))):
         (tmp_path / name).write_bytes(content)
         officer.do("upload", "[type=file]", str(tmp_path / name))
         officer.see("#tray li", name)
