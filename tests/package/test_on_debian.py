@@ -145,7 +145,8 @@ def test_whatever_root_types_leaves_files_that_the_service_opens(machine: Debian
     key, agency_key = f"--key ~bek/bek.key {SECRET}", f"--key ~hq/scc.key {SECRET}"
     record = json.loads(machine.runs(f"hamkor add case title=Termiz --json {key} 2>/dev/null"))["ids"][0]
     for command in (
-        f"import ~hq/{state}.bundle", f"join ~hq/{state}.invitation", f"attach {record} photo.jpg {key}",
+        f"import ~hq/{state}.bundle", f"join ~hq/{state}.invitation",
+        f"attach {record} photo.jpg --allow position {key}",
         "find termiz", "reindex", f"audit {HOME} --charter {HOME}/charter", f"export {state}.bundle",
         f"copy {state}.copy", "",
         f"erase {record} --reason expired --yes {key}", f"erase {record} --reason expired --yes {agency_key}",
