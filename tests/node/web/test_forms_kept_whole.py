@@ -225,7 +225,7 @@ def test_sealed_task_for_two_units_has_one_dialog_and_is_signed_once(units, wind
     assert "75L610TB" not in window.get(f"/r/{case}")
     choose_in(dialog, form)
     assert "go" in window.post(f"/r/{case}/step/task", form).json
-    assert len(units.nodes["tosheva"].ask("find", words="type:rfi 75L610TB")["hits"]) == 2
+    assert len(units.run("tosheva", "find", "type:rfi", "75L610TB")["hits"]) == 2
 
 
 def test_each_risk_of_a_review_needs_its_own_tick(units, window):

@@ -1,9 +1,11 @@
 """A person gets one review, which still holds when it is signed, and no question follows a signature."""
 
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 
+from keys.errors import LocalError
 from node.app.core.interaction import (
     QuestionKind,
     QuestionOrderError,
@@ -113,6 +115,34 @@ def test_counts_readers_and_searches_come_first_and_equal_changes_share_a_row(to
     ]
     assert [row.records.total for row in review.rows.rows] == [3]
     assert person.questions == ["Publish it?", "Sign this for all these records (3)?"]
+
+
+def test_review_names_a_link_and_counts_the_changes_that_it_has_no_room_for(town, monkeypatch):
+    first, *others = (write(town, f"add case title=Case{number}") for number in range(4))
+    with prompted(person := Reviewer(False, False)):
+        town.refused(f"link {' '.join(others)} {first}", "Karimov")
+        monkeypatch.setattr("protocol.list_limits.DETAIL_ROWS", 2)
+        town.refused(f"fix {' '.join(others)} title=Burgut", "Karimov")
+    linking, fixing = (review.rows for review in person.reviews)
+    assert [(first[:7] in row.text, row.records.total) for row in linking.rows] == [(True, 3)]
+    assert (len(fixing.rows), fixing.total) == (2, 3)
+
+
+def test_tasks_with_the_same_readers_are_read_as_one(town):
+    case = write(town, "add case title=Qora --to mia,scc")
+    with prompted(person := Reviewer(False)):
+        town.run(f"rfi task --case {case} --to scc-hq,mia-hq Watch", "Karimov")
+    lines = [notice.text.partition(":")[0] for notice in person.reviews[0].list_lines()]
+    assert lines.count("who will be able to read it") == 1
+    assert lines[lines.index("to") + 1] == "to"
+
+
+def test_erasure_needs_a_yes_and_is_not_stopped_by_a_broken_index(town):
+    car = write(town, f"add vehicle plate={A}")
+    with prompted(Reviewer(False)):
+        town.refused(f"erase {car} --reason expired", "Karimov")
+    with patch("node.app.records.erasure_review.load_targets", side_effect=LocalError("the index is damaged")):
+        assert "not checked for what hangs on it" in town.ok(f"erase {car} --reason expired --yes", "Karimov")
 
 
 def test_plan_is_shown_again_if_a_colleague_adds_a_target_meanwhile(town):

@@ -170,6 +170,26 @@ def test_retracting_an_update_names_only_what_it_added(town):
     assert f"does not name. Will no longer be wanted: {A}." in stops_at(town, "not-wanted", f"retract {update} slip")
 
 
+def test_nickname_is_a_target_like_any_other(town):
+    first = alert(town, "Qora", A)
+    update = write(town, f"alert send --update {first} --target QORA --drop-target {A} Stop")
+    assert show(town, update)["fields"]["targets"] == ["QORA"]
+
+
+def test_update_whose_earlier_alert_is_erased_names_no_target_by_its_id(town):
+    first = alert(town, A)
+    update = write(town, f"alert send --update {first} --target {B} Also")
+    town.ok(f"erase {first} --reason expired --yes", "Karimov")
+    assert A in stops_at(town, "not-wanted", f"retract {update} wrong")
+
+
+def test_dry_run_of_an_import_says_what_signing_would(town):
+    alert(town, A)
+    Path("cars.csv").write_text(f"plate,owner\n{A},Olimov\n")
+    assert "WANTED" in town.ok("import cars.csv --dry-run", "Karimov").upper()
+    assert town.json("find type:vehicle")["hits"] == []
+
+
 def test_review_day_that_lets_an_alert_lapse_ends_its_search(town):
     first = alert(town, A)
     town.ok(f"fix {first} handling.review_at=2020", "Karimov")  # it has some weeks to be reviewed
@@ -366,6 +386,14 @@ def test_undone_and_gone_sealed_rows_are_hidden(town):
         town.ok("import --undo journal.csv", "Karimov")
     town.carry("mia-hq", "scc-hq")
     assert "heroin" not in town.run(f"show {heroin}", "Tosheva", "scc-hq")[1]
+
+
+@pytest.mark.parametrize(("readers", "counts"), [("mia,scc", (0, 1)), ("mia", (1, 0))])
+def test_row_that_returns_restores_its_record_only_for_the_named_readers(town, readers, counts):
+    import_journal(town, "--to mia,scc")
+    import_journal(town, "--to mia,scc", rows=2)
+    outcome = import_journal(town, f"--to {readers}")
+    assert (outcome["written"], outcome["restored"]) == counts
 
 
 def test_edition_leaves_a_gone_row_with_anothers_work_and_signs_the_rest(town):
