@@ -264,7 +264,8 @@ class WantedEffects:
     def _is_its_own(self, target: str, alert: Target) -> bool:
         """Whoever takes an update away may expect the alert before it to be in force again, but that stays ended."""
         earlier = load_targets(self._session, alert.follows)
-        if len(earlier) < len(alert.follows):
+        is_gone = any(link["relation"] in ENDING_RELATIONS and link.get("ended") for link in alert.links)
+        if is_gone or len(earlier) < len(alert.follows):  # nobody can tell what it has added
             return False
         return target not in Targets(wanted_now(one, if_in_force=True) for one in earlier)
 
