@@ -1,7 +1,7 @@
 """A person gets one review, which still holds when it is signed, and no question follows a signature."""
 
 from pathlib import Path
-from unittest.mock import patch
+from unittest.mock import Mock, patch
 
 import pytest
 
@@ -20,7 +20,8 @@ from node.app.core.interaction import (
     protects,
 )
 from node.app.questions.rfi import reply_to
-from node.app.writing.path import write_record
+from node.app.writing.large_plan import LargePlan
+from node.app.writing.path import WriteBatch, write_record
 from node.app.writing.read import read_record
 from node.app.writing.signing import sign_changes
 from node.text.notices import Notice
@@ -119,13 +120,23 @@ def test_counts_readers_and_searches_come_first_and_equal_changes_share_a_row(to
 
 def test_review_names_a_link_and_counts_the_changes_that_it_has_no_room_for(town, monkeypatch):
     first, *others = (write(town, f"add case title=Case{number}") for number in range(4))
+    monkeypatch.setattr("protocol.list_limits.DETAIL_ROWS", 2)
     with prompted(person := Reviewer(False, False)):
         town.refused(f"link {' '.join(others)} {first}", "Karimov")
-        monkeypatch.setattr("protocol.list_limits.DETAIL_ROWS", 2)
         town.refused(f"fix {' '.join(others)} title=Burgut", "Karimov")
     linking, fixing = (review.rows for review in person.reviews)
     assert [(first[:7] in row.text, row.records.total) for row in linking.rows] == [(True, 3)]
+    assert [*person.reviews[0].list_lines()][-1].text.strip() == linking.rows[0].records.sentence
     assert (len(fixing.rows), fixing.total) == (2, 3)
+
+
+@pytest.mark.parametrize(("size", "reading_count"), [(10_000, 1), (10_001, 2)])
+def test_only_a_plan_of_ordinary_size_is_kept_in_memory(town, size, reading_count):
+    read_parts = Mock(return_value=[])
+    plan = LargePlan(session_of(), read_parts, size, WriteBatch())
+    plan.review()
+    plan.sign()
+    assert read_parts.call_count == reading_count
 
 
 def test_tasks_with_the_same_readers_are_read_as_one(town):

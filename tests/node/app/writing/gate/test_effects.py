@@ -170,6 +170,18 @@ def test_retracting_an_update_names_only_what_it_added(town):
     assert f"does not name. Will no longer be wanted: {A}." in stops_at(town, "not-wanted", f"retract {update} slip")
 
 
+def test_all_targets_that_do_not_become_wanted_are_named(town):
+    ids = [alert(town, plate) for plate in (A, B)]
+    write(town, f"alert cancel {ids[0]} Found")
+    status, _out, said = town.run(f"fix {' '.join(ids)} targets={C} --yes", "Karimov")
+    assert (status, f"NOT wanted: {C}" in said) == (1, True)
+
+
+def test_plate_that_only_an_alerts_text_names_is_a_target(town):
+    first = write(town, f"add alert kind=alert status=actual to[]=scc-hq 'instruction=Stop {A}'")
+    assert A in stops_at(town, "not-wanted", f"fix {first} status=test")
+
+
 def test_nickname_is_a_target_like_any_other(town):
     first = alert(town, "Qora", A)
     update = write(town, f"alert send --update {first} --target QORA --drop-target {A} Stop")
@@ -394,6 +406,14 @@ def test_row_that_returns_restores_its_record_only_for_the_named_readers(town, r
     import_journal(town, "--to mia,scc", rows=2)
     outcome = import_journal(town, f"--to {readers}")
     assert (outcome["written"], outcome["restored"]) == counts
+
+
+def test_another_clerks_edition_is_no_work_on_a_record(town):
+    for owner, clerk in (("Olimov", "Karimov"), ("Lochinov", "Saidov")):
+        Path("cars.csv").write_text(f"plate,owner\n{A},{owner}\n")
+        town.ok("import cars.csv --source cars --yes", clerk)
+    [car] = town.json("find Lochinov")["hits"]
+    write(town, f"retract {car['id']} sold")
 
 
 def test_edition_leaves_a_gone_row_with_anothers_work_and_signs_the_rest(town):
