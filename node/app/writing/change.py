@@ -127,7 +127,7 @@ def apply_step(target: Target, draft: Draft, agency: str, position: str = "") ->
     check_has_effect(target.type, step.step)
     writer = target.agency if step.step == "amend" else agency  # a proposal is judged by what it asks for
     slots = [slot for slot, _value in changes(Operation(_UNSIGNED_ID, b"", writer, 0, step.step, step.fields))]
-    if not slots and step.step not in REPORTING_STEPS:
+    if step.step == "retract" or not (slots or step.step in REPORTING_STEPS):  # no field, tag or link changes
         return RecordChange(target.type, step.fields, draft, target.values, step.step, target, position=position)
     document = _rebuild(target, slots)
     members = [slot for slot in slots if target.members is not None and step.step in ("tag", "link")]
