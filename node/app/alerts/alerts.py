@@ -149,8 +149,10 @@ def send_alert(
     with message_text(session, instruction, question, earlier_id or ",".join(to), is_secret=is_secret) as text:
         alert["instruction"] = fields.get("instruction") or text or alert.get("instruction")
         alert |= _ask_urgency_and_end(alert) if is_dialogue and session.is_answering else {}
-        is_confirmed = is_dialogue or (replaces and may_ask and sequel.ended and session.passphrase_fd is None)
-        draft.batch.shown.confirms = True if is_confirmed else None if confirms or replaces else False
+        if is_dialogue or (replaces and may_ask and sequel.ended and session.passphrase_fd is None):
+            draft.batch.shown.confirms = True
+        elif not (confirms or replaces):
+            draft.batch.shown.confirms = False
         written = write_message(session, draft.read, audience, command, draft.batch, units)
     written = written.with_notices(*draft.follow_up(written.ids[0].hex()))
     if cancels or not can_ask():

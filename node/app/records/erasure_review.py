@@ -6,8 +6,9 @@ from keys.errors import HamkorError
 from node.api.calls.erasures import ErasureAnswer
 from node.app.core.interaction import DeclinedError, QuestionKind, YesOrNo, confirmed, insist, notify, planning
 from node.app.core.session import Session
-from node.app.writing.gate.effects import Gate
+from node.app.writing.gate.effects import Gate, word_ending_question
 from node.app.writing.gate.reading import load_targets
+from node.app.writing.gate.wanted import word_loss_question
 from node.app.writing.protection import Protector
 from node.app.writing.review import ChangeRows, Presentation, review_plan
 from node.text.i18n import _
@@ -34,22 +35,12 @@ def review_erasure(
         with planning(session):
             if losses:
                 warning = Notice("\n".join(notice.text for notice in losses), losses[0].advice, is_alarm=True)
-                insist(
-                    session,
-                    QuestionKind.NOT_WANTED,
-                    warning,
-                    YesOrNo(_("End these searches?"), _("End these searches")),
-                )
+                insist(session, QuestionKind.NOT_WANTED, warning, word_loss_question())
             for row, warning in _warn_of_exhibit_handovers(rows):
                 if row["id"] in judged_ids or row["state"] != "kept":
                     notify(warning)
                 else:  # the node knows of the handover, although this key cannot read the exhibit
-                    insist(
-                        session,
-                        QuestionKind.CUSTODY,
-                        warning,
-                        YesOrNo(_("End it all the same?"), _("End it all the same")),
-                    )
+                    insist(session, QuestionKind.CUSTODY, warning, word_ending_question())
             if session.is_answering:
                 confirmed(yes=False, question=question)
             review_plan(session, gate, ChangeRows(), Presentation(confirms=False))

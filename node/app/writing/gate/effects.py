@@ -118,4 +118,9 @@ def _join_by_kind(hanging: "Sequence[Dependent]") -> Iterator[RuleFinding]:
         text = "\n".join([*(notice.text for notice in listed.rows), *listed.lines()])
         ids = tuple(dict.fromkeys(id_ for work in of_kind for id_ in work.notice.records or [work.record.hex()]))
         warning = Notice(text, first.advice, is_alarm=True, kind=first.kind, records=ids)
-        yield RuleFinding(warning, kind, YesOrNo(_("End it all the same?"), _("End it all the same")))
+        yield RuleFinding(warning, kind, word_ending_question())
+
+
+def word_ending_question() -> YesOrNo:
+    """Return the question about a record on which something hangs."""
+    return YesOrNo(_("End it all the same?"), _("End it all the same"))

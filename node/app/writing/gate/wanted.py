@@ -192,9 +192,8 @@ class WantedEffects:
             text = _("This ends searches that the command does not name.")
             warning = " ".join([text, *(f"{notice.text}." for notice in self._describe_losses(unnamed))])
             ids = tuple(dict.fromkeys(loss.fate.alert.record.hex() for loss in unnamed))
-            question = YesOrNo(_("End these searches?"), _("End these searches"))
             notice = Notice(warning, is_alarm=True, kind="no_longer_wanted", records=ids)
-            risks.append(RuleFinding(notice, QuestionKind.NOT_WANTED, question))
+            risks.append(RuleFinding(notice, QuestionKind.NOT_WANTED, word_loss_question()))
         return Losses([*self._describe_losses(lost)], risks, len(lost))
 
     def _list_lost(self) -> Iterator[_Loss]:
@@ -305,6 +304,11 @@ def list_unwanted(session: Session, given: Mapping[bytes, Sequence[str]]) -> Ite
         missed += (target for target in split_targets(given[alert.record]) if target not in wanted)
     if missed:
         yield _describe_not_wanted(_join_names(missed))
+
+
+def word_loss_question() -> YesOrNo:
+    """Return the question about targets that a command does not name."""
+    return YesOrNo(_("End these searches?"), _("End these searches"))
 
 
 def _join_names(targets: Iterable[str]) -> str:
