@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 from dataclasses import replace
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from ledger.entries.ledger import Ledger
 from ledger.records.case_handover import CaseHandover
@@ -11,10 +11,13 @@ from ledger.records.field_values import time_ms
 from ledger.records.workflow import compute_request_progress
 from ledger.search.case_state import load_case_handover
 from ledger.search.language.folding import fold
+from ledger.search.marked_records import record_marks
 from ledger.search.operations import step_operations
 from ledger.search.query import Query
 from protocol.entry import EntryId
 lazy from ledger.search.sqlite.sqlite_index import SearchIndex
+
+TYPES_WITH_HIDDEN_DUTIES: Final = ("case", "evidence")  # see `OverdueRecord.is_public`
 
 
 class OverdueRecord(NamedTuple):
@@ -22,15 +25,20 @@ class OverdueRecord(NamedTuple):
     why: str  # "unanswered", "deadline", "not_taken" or "review"
     since_ms: int
     owed_by: tuple[str, ...] = ()  # the units, officers or agencies that must act
+    is_public: bool = True  # the duty is known even if its record is marked (SPEC.md 12)
 
 
-def list_overdue(ledger: Ledger, index: SearchIndex, now_ms: int) -> list[OverdueRecord]:
+def list_overdue(ledger: Ledger, index: SearchIndex, now_ms: int, *, marked: bool = True) -> list[OverdueRecord]:
     """Return each overdue record once: the work first and then the reviews, each the longest overdue first.
 
-    A record that is closed to searches is not among them. Cost: O(requests, exhibits, open cases and due reviews).
+    A record that is closed to searches is not among them. Without `marked`, a marked record is listed only for a public
+    duty. Cost: O(requests, exhibits, open cases and due reviews).
     """
     reviews = index.due(now_ms)
     work = [*_list_requests(ledger, index, now_ms), *_list_cases(ledger, index, now_ms), *_list_exhibits(ledger, index)]
+    if not marked:
+        marks = record_marks(ledger, index, [overdue.record for overdue in work if not overdue.is_public])
+        work = [overdue for overdue in work if overdue.is_public or not marks[overdue.record]]
     closed_ids, first = {due.record for due in reviews if due.closed}, dict[EntryId, OverdueRecord]()
     due_reviews = (OverdueRecord(due.record, "review", due.due_ms, (due.agency,)) for due in reviews)
     for overdue in (*sorted(work, key=lambda overdue: (overdue.since_ms, overdue.record)), *due_reviews):
@@ -66,7 +74,8 @@ def _list_cases(ledger: Ledger, index: SearchIndex, now_ms: int) -> Iterator[Ove
                 yield OverdueRecord(case.record, "not_taken", transfer.step.time_ms, (transfer.to,))
         is_open = fields.get("status") not in ("closed", "suspended") and not handover.continued_by
         if is_open and (deadline_ms := time_ms(fields.get("deadline"))) is not None and deadline_ms < now_ms:
-            yield OverdueRecord(case.record, "deadline", deadline_ms, (str(fields.get("lead_unit") or case.agency),))
+            lead = str(fields.get("lead_unit") or case.agency)
+            yield OverdueRecord(case.record, "deadline", deadline_ms, (lead,), is_public=False)
 
 
 def _list_exhibits(ledger: Ledger, index: SearchIndex) -> Iterator[OverdueRecord]:
@@ -74,4 +83,5 @@ def _list_exhibits(ledger: Ledger, index: SearchIndex) -> Iterator[OverdueRecord
         steps = step_operations(ledger, index.workflow_steps_of(exhibit))
         for handover in custody(steps, Receivers(ledger, index.voices(ledger), fold)):
             if handover.is_pending:
-                yield OverdueRecord(exhibit, "not_taken", handover.give.time_ms, (str(handover.give.fields.get("to")),))
+                taker = str(handover.give.fields.get("to"))
+                yield OverdueRecord(exhibit, "not_taken", handover.give.time_ms, (taker,), is_public=False)

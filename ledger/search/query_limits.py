@@ -31,6 +31,12 @@ def check_query(text: str) -> None:
         raise UsageError("the search is too long: it may have at most {count} words", count=QUERY_WORDS_MAX)
 
 
+def may_mislead(text: str) -> bool:
+    """Return False if a query is at most one plain word beside its filters, which can only mean itself."""
+    words = [word for word in text.split() if ":" not in word or not word[0].isalpha()]
+    return len(words) > 1 or any(not word[0].isalnum() and word[0] not in '+"' for word in words)
+
+
 def fit_query(text: str) -> str:
     """Return as much of a text as a query may have.
 

@@ -23,7 +23,7 @@ _PUBLIC_KEYS: Final = frozenset({  # what a row may say of a record whose conten
     "missing", "named", "sealed", "new", "mine", "ours", "review_ms", "due", "closed", "followed_by",
     "amendments", "change", "owed", "end", "saw", "step", "meets_total", "closes_ms", "retractions", "uncounted",
     "first_alert", "lapsed_ms", "crossed",
-    "handover", "to_name", "acknowledgers",
+    "handover", "to_name", "acknowledgers", "overdue",
 })  # fmt: skip
 _PUBLIC_KEYS_OF_FOLLOWER: Final = _PUBLIC_KEYS | {
     "relation",

@@ -200,7 +200,7 @@ class DecryptedView:
         finally:
             index.below = None  # it refers to the caller's connections
         unread = answer.get("sealed_unread") if isinstance(answer, dict) else None
-        still_unread = max(0, unread - len(index.records.items)) if isinstance(unread, int) else 0
+        still_unread = max(0, unread - index.count_decrypted(request)) if isinstance(unread, int) else 0
         joined_answer = merge_answer(
             request, answer, {**own, "unread": still_unread, "missing": index.count_unindexed()}
         )

@@ -10,6 +10,7 @@ from node.api.arguments import LIMIT_MAX, RowLimit
 from node.api.feed_cursor import Cursor, format_cursor, parse_cursor
 from node.api.request import NodeRequest
 from node.requests.core.sources import Handlers, Sources
+from node.requests.readings.access import Access
 lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 
@@ -32,8 +33,8 @@ class ChangedIdsRequest(NodeRequest[ChangedIds | None]):
     limit: RowLimit = LIMIT_MAX
     touched: Sequence[bytes] = ()  # in the other ledger
 
-    def selection(self) -> Selection:
-        return Selection(self.types, marked=bool(self.why), unexpired=self.unexpired)
+    def selection(self, access: Access) -> Selection:
+        return Selection(self.types, marked=access.has_purpose, unexpired=self.unexpired)
 
 
 def list_changed_ids(
@@ -42,11 +43,12 @@ def list_changed_ids(
     """Return the next page. For decrypted entries, `beside` has the plain ledger, so that links are followed there."""
     ledger, index, cursor = sources.ledger, sources.index, parse_cursor(request.since)
     is_sealed = isinstance(ledger, InMemory)
-    finder = ChangeFinder(ledger, index, request.selection())
+    selection = request.selection(sources.access)
+    finder = ChangeFinder(ledger, index, selection)
     page = finder.next_page(cursor.sealed if is_sealed else cursor.plain, sources.clock(), request.limit)
     if page is None:
         return None
-    touched = find_dependents([*request.touched, *page.touched], [(ledger, index), *beside], marked=bool(request.why))
+    touched = find_dependents([*request.touched, *page.touched], [(ledger, index), *beside], marked=selection.marked)
     cursor = Cursor(cursor.plain, page.position) if is_sealed else Cursor(page.position, cursor.sealed)
     return {"older": [*page.older], "touched": [*touched], "cursor": format_cursor(cursor), "is_full": page.is_full}
 

@@ -1,6 +1,5 @@
 """Routes a request to its handler, and answers it from one ledger and its index."""
 
-from copy import copy
 from functools import cached_property
 from importlib import import_module
 
@@ -9,7 +8,6 @@ from node.api.arguments import Request
 from node.api.request import Handler, as_value
 from node.api.table import load_all_specs, spec_of
 from node.requests.core.sources import Sources
-from node.requests.elsewhere import read_elsewhere
 from protocol.codec import Value
 lazy from node.requests.alerts.kept_list import KeptWantedList
 
@@ -56,11 +54,9 @@ class RequestRouter(Sources):
                 "unknown request {request}; the command and the running node have different versions",
                 request=repr(op[:24]),
             )
-        if "elsewhere" not in request:
-            return as_value(handler(self, request))
-        sources, outside = copy(self), read_elsewhere(self.ledger, request)
-        sources.searched = self.searched.with_outside(outside)
-        answer = as_value(handler(sources, request))
+        sources = self.bind(request)
+        answer = as_value(handler(sources, {name: argument for name, argument in request.items() if name != "why"}))
+        outside = sources.searched.outside
         return {**answer, "adopted": [*outside.records()]} if outside.steps and isinstance(answer, dict) else answer
 
     def disclose(self, request: Request, answer: Value, *, follows: bool = False) -> Value:

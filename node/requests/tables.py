@@ -12,7 +12,6 @@ from keys.entropy import system_entropy
 from keys.errors import FormatError, LocalError
 from keys.files import replace_file
 from keys.paths import exists
-from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Ledger
 from ledger.records.document import RETRACTED, TAG, Document
 from ledger.records.field_values import names
@@ -67,21 +66,14 @@ _creation_lock: Final = Lock()
 def imported_rows(sources: Sources, request: ImportedRowsRequest) -> list[ImportedRecordRow]:
     with sources.index.connection() as db:
         records = dict.fromkeys([*request.records, *records_with_digests(db, request.digests)])
-    rows = [row for row in _describe(sources, [*records]) if request.why or not row.get("is_marked")]
-    _log_reading(sources, request, [row["record"] for row in rows if row.get("is_marked")])
+    rows = [row for row in _describe(sources, [*records]) if sources.access.allows(row.get("is_marked"))]
+    sources.log_reading([row["record"] for row in rows if row.get("is_marked")])
     for row in rows if not request.with_fields else ():
         row.pop("fields", None)
     with sources.index.connection() as db:
         for row in rows if request.with_remarks else ():
             row["has_remarks"] = has_remarks(db, row["record"])
     return rows
-
-
-def _log_reading(sources: Sources, request: ImportedRowsRequest | EditionsRequest, marked: Sequence[bytes]) -> None:
-    if marked and not isinstance(sources.ledger, InMemory):  # whoever has decrypted a record signs its reading
-        raw_request = request.as_map()
-        notes = sources.disclosure.notes(raw_request, [*map(EntryId, marked)])
-        sources.disclosure.note({**raw_request, "sign": False}, None, notes)
 
 
 def _describe(sources: Sources, records: Sequence[bytes]) -> Iterator[ImportedRecordRow]:
@@ -162,7 +154,7 @@ def editions(sources: Sources, request: EditionsRequest) -> list[EditionRow]:
         naming = min(parts, key=attrgetter("is_marked"))  # all of its entries name the same file
         if (entry := sources.ledger.entry(naming.first)) is None or entry.body is None:
             continue
-        is_masked = naming.is_marked and not request.why
+        is_masked = not sources.access.allows(naming.is_marked)
         counts = Counter[str]()
         for part in parts:
             counts[part.action] += part.size
@@ -182,7 +174,7 @@ def editions(sources: Sources, request: EditionsRequest) -> list[EditionRow]:
         )
         if naming.is_marked and not is_masked:
             rows[-1]["marked_record"] = naming.record
-    _log_reading(sources, request, [row["marked_record"] for row in rows if "marked_record" in row])
+    sources.log_reading([row["marked_record"] for row in rows if "marked_record" in row])
     return sorted(rows, key=itemgetter("time_ms"))
 
 

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 from node.api.row_state import binding_successor, cause_in, public_cause_in
+from node.requests.readings.access import Access
 from protocol.codec import encode
 
 if TYPE_CHECKING:
@@ -30,10 +31,10 @@ class _Snapshot(NamedTuple):
 
 
 class WatchedRecords:
-    """The records that one watch has reported. `has_purpose` says whether its reader sees marked records."""
+    """The records that one watch has reported."""
 
-    def __init__(self, *, has_purpose: bool) -> None:
-        self.has_purpose = has_purpose
+    def __init__(self, access: Access) -> None:
+        self.access = access
         self._snapshots: dict[bytes, _Snapshot] = {}
         self._ending_alerts: set[bytes] = set()  # that have ended a watched alert, or may have
 
@@ -96,7 +97,7 @@ class WatchedRecords:
         match["reason"] = match.get("reason") or match.get("retracted") or ""
         if now.cause != before.cause:
             match["change"] = now.cause or "restored"
-            if successor is not None and not match["reason"] and (self.has_purpose or not successor["marked"]):
+            if successor is not None and not match["reason"] and self.access.allows(successor["marked"]):
                 match["reason"] = successor["text"]
         elif now.field_hashes is None:
             match["change"] = "marked"
@@ -110,7 +111,7 @@ class WatchedRecords:
         field_hashes = None
         if cause_of_absence and cause_of_absence not in _TIMED_CAUSES:
             cause = cause_of_absence
-        elif match["marked"] and not self.has_purpose:
+        elif not self.access.allows(match["marked"]):
             cause = public_cause_in(match)
         else:
             cause = cause_in(match)

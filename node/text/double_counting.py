@@ -4,16 +4,16 @@ from typing import TYPE_CHECKING
 
 from node.text.cut_list import cut_list
 from node.text.i18n import _
-from node.text.labels import item_text, stated_mass_text
+from node.text.labels import code_label, item_text, label, stated_mass_text
 from node.text.notices import Notice
 from node.text.prompter import notice_text
 from protocol import list_limits
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Iterable, Sequence
 
     from node.api.calls.rows import Fields
-    from node.api.calls.seizures import CreditedRow, DifferingAmounts, StatsAnswer, UncountedDrugs
+    from node.api.calls.seizures import CreditedRow, DifferingAmounts, MovingConflict, StatsAnswer, UncountedDrugs
 
 
 def uncounted_notices(stats: "StatsAnswer | UncountedDrugs") -> list[Notice]:
@@ -25,7 +25,23 @@ def uncounted_notices(stats: "StatsAnswer | UncountedDrugs") -> list[Notice]:
         Notice(text.format(drugs=", ".join(map(item_text, row["items"])), **row), advice.format(**row))
         for row in listed.rows
     ]
-    return [*notices, *listed.notices(), *_differing_notices(stats), *map(Notice, _describe_uncompared(stats))]
+    return [
+        *notices,
+        *listed.notices(),
+        *_differing_notices(stats),
+        *_conflict_notices(stats),
+        *map(Notice, _describe_uncompared(stats)),
+    ]
+
+
+def possible_double_notices(pairs: "Sequence[Sequence[str]]") -> list[Notice]:
+    """Name the pairs of short ids that may be one seizure, and are both counted."""
+    text = _("possibly the same seizure, counted twice: {one} and {other}")
+    listed = cut_list(pairs, list_limits.DOUBLE_REPORTS, "--json")
+    notices = [*(Notice(text.format(one=first, other=second)) for first, second in listed.rows), *listed.notices()]
+    if pairs:
+        notices.append(Notice(_("They are counted twice until both units answer"), command="hamkor same"))
+    return notices
 
 
 def _differing_notices(stats: "StatsAnswer | UncountedDrugs") -> list[Notice]:
@@ -40,6 +56,24 @@ def _differing_notices(stats: "StatsAnswer | UncountedDrugs") -> list[Notice]:
             text = _("REPORTS DISAGREE: {counted} is counted with {ours}, but report {report} says {theirs}.")
             notices.append(Notice(text.format(**values)))
     return [*notices, *listed.notices()]
+
+
+def _conflict_notices(stats: "StatsAnswer | UncountedDrugs") -> list[Notice]:
+    """Name the conflicts by which a seizure would be in another row or period."""
+    listed = cut_list(stats.get("conflicts", []), list_limits.DOUBLE_REPORTS, "--json")
+    text = _("IN CONFLICT: {counted} is counted with {ours}, but another correction says {theirs}.")
+    notices = [
+        Notice(
+            text.format(counted=row["counted"], **_describe_values(row)), command=f"hamkor conflicts {row['counted']}"
+        )
+        for row in listed.rows
+    ]
+    return [*notices, *listed.notices()]
+
+
+def _describe_values(row: "MovingConflict") -> dict[str, str]:
+    ours, theirs = (code_label(row["field"], value) if value else "–" for value in (row["value"], row["other"]))
+    return {"ours": f"{label(row['field'])} «{ours}»", "theirs": f"«{theirs}»"}
 
 
 def _describe_sides(row: "DifferingAmounts") -> dict[str, str]:
@@ -58,7 +92,12 @@ def _differing_notes(stats: "StatsAnswer | UncountedDrugs") -> list[str]:
         else:
             text = _("A joint seizure is counted with {ours}, but its other report says {theirs}.")
         notes.append(text.format(**_describe_sides(row)))
-    return notes + _count_unlisted(len(rows))
+    conflicts, text = (
+        stats.get("conflicts", []),
+        _("A seizure is counted with {ours}, but a conflicting correction says {theirs}."),
+    )
+    moving = [text.format(**_describe_values(row)) for row in conflicts[: list_limits.DOUBLE_REPORTS]]
+    return notes + _count_unlisted(len(rows)) + moving + _count_unlisted(len(conflicts))
 
 
 def credited_lines(rows: "Iterable[CreditedRow]") -> list[str]:

@@ -51,6 +51,11 @@ def list_protections(row: Mapping[str, object]) -> list[str]:
     return words
 
 
+def label_sealed(name: str, *, is_sealed: bool) -> str:
+    """Return the name of a row of figures, with its label if only sealed records support it."""
+    return f"{name} [{_('sealed')}]" if is_sealed else name
+
+
 def with_protections(row: Mapping[str, object], text: str) -> str:
     """Return a text that is taken from a row, preceded by `list_protections`."""
     return "".join(f"[{word}] " for word in list_protections(row)) + text

@@ -105,7 +105,7 @@ def consults(case: Case, holder: Holder) -> Case:
 
 
 def counts(_case: Case, holder: Holder) -> Case:
-    return {"uncounted": sorted(map(bytes.hex, holder.reader.reach().decrypted.desk.searched.elsewhere(False)))}
+    return {"uncounted": sorted(map(bytes.hex, holder.reader.reach().decrypted.desk.searched.counted_elsewhere()))}
 
 
 def erases(case: Case, holder: Holder) -> Case:

@@ -197,7 +197,8 @@ def expect_states(outputs, rows, name, select=list):
 
 def check_find(outputs):
     found = outputs.ask("find", words="status:overdue", limit=1000)["hits"]
-    assert {row["id"] for row in outputs.ask("overdue")["rows"]} == {row["id"] for row in found}
+    overdue = outputs.ask("overdue")["rows"]  # it has a masked row for each public duty of a marked record
+    assert {row["id"] for row in overdue if not row.get("masked")} == {row["id"] for row in found}
     view = outputs.view
     hits = outputs.ask("find", words=f"type:{TYPES}", limit=1000)["hits"]
     for record, hit in outputs.expect_rows([hit for hit in hits if hit["status"] == "ok"], view.present, "find"):
@@ -427,6 +428,9 @@ def check_wanted(outputs):
     assert targets == plates
     masked = [record for record in outputs.view.present if record.type == "alert" and record.status == "masked"]
     assert mirror["wanted"]["marked_left_out"] == len(masked)
+    compared = outputs.ask("wanting", sought=[])["hits"]
+    assert {row["id"] for row in compared} == {record.id for record in alerts}
+    assert outputs.ask("wanted_among", among=_ids(outputs.view), alerts=[])["hits"] == []
 
 
 def check_watch(outputs):
@@ -460,7 +464,7 @@ CHECKS = {
     "operations": check_operations,
     **dict.fromkeys(["records", "news", "review", "log"], check_lists),
     "changes": check_changes,
-    "wanted": check_wanted,
+    **dict.fromkeys(["wanted", "wanting", "wanted_among"], check_wanted),
 }
 
 

@@ -78,8 +78,8 @@ class RowNode:
                 return {"rows": rows, "cursor": len(self.rows) - 1}
             case "show":
                 return self._select([bytes.fromhex(fields["prefix"])])[0]
-            case "find":
-                return {"hits": self._find_wanted(fields["among"], fields["wanted_by"])}
+            case "wanted_among":
+                return {"hits": self._find_wanted(fields["among"], fields["alerts"])}
         raise AssertionError(op)
 
     def _list_readable(self):

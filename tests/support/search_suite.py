@@ -135,6 +135,7 @@ class SearchSuite:
         assert (len(index.came(came, 9, office.scc.public)), index.came(came, 9, office.mia.public)) == (1, [])
         assert index.came_latest(came, 1, b"") == index.came(came, 9)
         assert {*index.steps_of(office.first)} - {*index.workflow_steps_of(office.first)} >= {comment}
+        assert index.with_remarks_or_files([bytes(32), office.first]) == [office.first]
         assert (index.count_came(came, office.scc.public), index.count_came(came, office.mia.public)) == (1, 0)
         assert [entry for _at, entry, _record in index.came_for(-1, office.scc.public, 9)] == [office.proposed]
         with index.connection() as db:

@@ -18,7 +18,7 @@ from ledger.search.sqlite.projection import SCHEMA_VERSION
 from tests.support.paths import ROOT
 
 HIT_FORMS = "3a181383919c9f67"
-INDEX_TERMS = {53: "5456a7ea5dbe258e"}  # by SCHEMA_VERSION
+INDEX_TERMS = {54: "5456a7ea5dbe258e"}  # by SCHEMA_VERSION
 
 
 def list_groups():

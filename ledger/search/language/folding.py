@@ -81,7 +81,7 @@ class Remembered[Word: str | bytes, Result](dict[Word, Result]):
 
 
 def words_of(text: str) -> list[str]:
-    """Return the runs of letters and digits in a text, as FTS5's unicode61 tokenizer splits it. Cost: O(len)."""
+    """Return the runs of letters and digits in a text: its words, in the index and in a query. Cost: O(len)."""
     return text.encode().translate(_SEPARATORS_TO_SPACES).decode().split() if text.isascii() else _WORDS(text)
 
 

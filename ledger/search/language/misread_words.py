@@ -10,6 +10,7 @@ from ledger.search.language.date_words import date_parts, is_day_part
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import UNKNOWN_REGION, named, region_codes, substance_codes, unit_of
 from ledger.search.language.query_words import split_tokens
+from ledger.search.language.selectors import plain_gaps
 from ledger.search.language.unused_words import bounds_amount, is_negation, may_be_number, meaningful_words
 from ledger.search.language.uzbek_letters import restore_uzbek_letters
 from ledger.search.language.word_kinds import ABOUT, GROSS, SUSPECTED
@@ -28,6 +29,7 @@ _POSITION: Final = LazyPattern(r"\d ?°.{1,30}\d ?°|(?<![\d.])\d\d[.,]\d{2,9}[,
 _MASS_WORD: Final = WordPattern(r"\b(?!@query_mass.distance)@query_mass.unit")  # «килограмма», but not «километра»
 # "> 5", "5+", «1-2 кг», and «5 гр», which would match "gross"
 _MISLEADING_AMOUNT: Final = LazyPattern(r"[<>≤≥]|[\dg]\+|\d ?[-–] ?[\d.,]+ ?[a-z]|\d ?gr\b")
+_AFTER_MINUS: Final = LazyPattern(r"-+[^\s-]*?[^\W\d_]")  # a minus before a word, a phrase, a plate or a filter
 _CLOCK: Final = LazyPattern(r"\d\d?:\d\d")  # 23:30
 _BOUND: Final = WordPattern(r"[<>≤≥]|gacha\b|[a-z]\+|\d ?[a-z]+ ?dan\b|\b@comparison.itself\b")  # "5 kg dan", «кг+»
 
@@ -71,7 +73,6 @@ def refuse_misread_words(query: str) -> None:
             filters='since:"2026-03-14 18:00" until:"2026-03-14 23:59"',
         )
     has_denial = any(wanted.values()) and any(is_listed(word, "not") for word in words)  # «героин не в мае»
-    has_denial = has_denial or any(re.match("-[a-z]+:", token) for token in tokens)
     has_denial = has_denial or any(word.endswith("siz") and any(named([word[:-3]])) for word in words)
     if has_denial or any(excluded.values()) or any(map(_excludes, words[1:])):
         raise _exclusion_error(query, filters)
@@ -91,13 +92,15 @@ def refuse_misread_words(query: str) -> None:
 
 
 def refuse_misleading_matches(query: str) -> None:
-    """Raise UsageError for «опий без Бухары», whose matches as text are the very records that were not wanted.
+    """Raise UsageError for «опий без Бухары» and -Buxoro, whose matches are the very records that were not wanted.
 
     «опий 2 дня назад» and «опий брутто» are refused too: they match only the seizures that were typed in those words.
     """
     names = _read_names(query)
-    if any(names.excluded.values()):
+    if any(names.excluded.values()) or any(re.match("-[a-z]+:", token) for token in names.tokens):
         raise _exclusion_error(query, names.filters)
+    if any(map(_AFTER_MINUS.match, split_tokens(plain_gaps(query)))):
+        raise UsageError("{text}: a search cannot leave something out. Remove the minus, or that word", text=query)
     has_qualifier = re.search(expand(rf"\b(?!gross|suspected)(?=[a-z])(?:{SUSPECTED}|{GROSS})\b"), names.text)
     if names.wanted["substance"] and has_qualifier and not meaningful_words(_list_other_words(names), "names")[1:]:
         refuse_misread_words(query)
@@ -140,8 +143,8 @@ def _list_other_words(names: _NamesInQuery) -> list[str]:
 def _read_names(query: str) -> _NamesInQuery:
     tokens = split_tokens(query)
     filters = [token for token in tokens if ":" in token and not token.startswith("-")]
-    text = fold(restore_uzbek_letters(" ".join(token for token in tokens if not re.search('[:"]', token))))
-    words = words_of(re.sub(r"(?<= )[-!](?=[a-z])", "not ", text))
+    text = fold(restore_uzbek_letters(plain_gaps(" ".join(token for token in tokens if not re.search('[:"]', token)))))
+    words = words_of(re.sub(r"(?<!\S)[-!](?=[a-z])", "not ", text))
     wanted: dict[str, list[str]] = {"substance": [], "region": []}
     excluded: dict[str, list[str]] = {"substance": [], "region": []}
     is_excluding, last_end = False, -2

@@ -33,7 +33,13 @@ class LogRequest(NodeRequest[LogAnswer]):
 
     op = "log"
     spec = RequestSpec(
-        "entries", answered_in="records.logs", stream=True, index=False, join="log", scope=SealedScope.NAMED_ENTRIES
+        "entries",
+        answered_in="records.logs",
+        stream=True,
+        index=False,
+        join="log",
+        lists_node_entries=True,
+        scope=SealedScope.NAMED_ENTRIES,
     )
     cursor: WholeNumber = 0  # the first arrival, or with `key` the first seq
     limit: RowLimit = 100

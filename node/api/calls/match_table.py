@@ -45,9 +45,7 @@ class MatchTableRequest(NodeRequest[MatchTableAnswer]):
     """
 
     op = "match_table"
-    spec = RequestSpec(
-        "rows", answered_in="search.match_table", searches=True, lists_matches=True, join="match_table", joins=SELECTING
-    )
+    spec = RequestSpec("rows", answered_in="search.match_table", searches=True, join="match_table", joins=SELECTING)
     words: RequiredText
     order: Annotated[str, _read_order] = "date"
     ascending: bool = False

@@ -11,14 +11,16 @@ from node.api.table import RequestSpec
 class OverdueAnswer(SealedCoverage):
     rows: list[StateRow]  # each with "overdue"
     total: int
-    marked_left_out: int  # marked records that were not looked at, because no purpose was given
+    marked_left_out: int  # marked cases and exhibits, which may be overdue too, if no purpose was given
     closed: int  # records that are left out, because their review is so long overdue that they are closed
-    searched: NotRequired[int]  # marked records that were looked at; the node logs and removes this key
+    # The node logs and removes these:
+    searched: NotRequired[int]  # marked records that were looked at
+    counted: NotRequired[list[bytes]]  # the marked ones that are in the total by their content
 
 
 class OverdueRequest(NodeRequest[OverdueAnswer]):
-    """List what `status:overdue` finds: the work first and then the reviews, each the longest overdue first."""
+    """List what is overdue: the work first and then the reviews, each the longest overdue first."""
 
     op = "overdue"
-    spec = RequestSpec("rows", answered_in="news.overdue", searches=True, join="overdue")
+    spec = RequestSpec("rows", answered_in="news.overdue", searches=True, sums_up=True, join="overdue")
     limit: int | None = None  # rows at most; "total" still counts all

@@ -58,7 +58,9 @@ class ConsultationsRequest(NodeRequest[ConsultationsAnswer]):
     """List who has read marked records."""
 
     op = "consultations"
-    spec = RequestSpec(answered_in="auditing.consultations", patient=True, reads_journal=True, join="rows")
+    spec = RequestSpec(
+        answered_in="auditing.consultations", patient=True, reads_journal=True, join="rows", lists_node_entries=True
+    )
     about: AnyText | None = None  # the first digits of a record's id, an officer or an account
     keys: Sequence[bytes] = ()  # in place of `about`: exactly these officers
     since: AnyText | None = None  # a time as in a query

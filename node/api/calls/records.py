@@ -292,7 +292,7 @@ class AttachedAnswer(SealedCoverage):
 
 
 class AttachedRequest(NodeRequest[AttachedAnswer]):
-    """Ask which of these records have ever got a step `attach`. The answer has none of their content."""
+    """Ask which of these records have ever got a remark or a file. The answer has none of their content."""
 
     op = "attached"
     spec = RequestSpec(answered_in="records.record", answers=False, join="rows")

@@ -90,6 +90,7 @@ class UnreadForAnswer(TypedDict):
     """Only "arrivals" is present if the node holds no sealed entries."""
 
     arrivals: list[int]
+    has_records: NotRequired[bool]  # not all of them are the readings and receipts that nodes sign
     count: NotRequired[int]  # of the arrivals, even with "brief"
     awaited: NotRequired[KeysAwaited | None]
     lists: NotRequired[list[ListChange]]

@@ -92,7 +92,6 @@ class FindRequest(NodeRequest[FindAnswer]):
         answered_in="search.search",
         counts=True,
         searches=True,
-        lists_matches=True,
         join="matches",
         joins=Joins.MATCHING_STEPS | Joins.LONE_STEPS | Joins.AWAITED_KEYS,
     )
@@ -116,20 +115,6 @@ class FindRequest(NodeRequest[FindAnswer]):
     updates_max: int | None = None
     list_rows_max: int | None = None  # further rows of imported wanted lists that are in force are only counted
     counted_seizures: bool = False  # only seizures that statistics count are wanted, so other records may be skipped
-    # With `unexpired_alerts`: the answer is for a comparison with the wanted list, so it has no masked rows. It counts
-    # in "marked_left_out" the alerts that may be in force.
-    is_wanted_list: bool = False
-    wanting: Sequence[str] = ()  # if any are given: only the alerts that want one of these, each a packed `Sought`
-    candidates: Sequence[bytes] | None = None  # only within the node: no other alert can want any of those
-    only_marked: bool = False
-    only_sealed: bool = False  # with `is_wanted_list`
-    # Compare only whole values with what the alerts want, and log nothing unless one matches (SPEC.md 12).
-    is_recognition: bool = False
-    is_private: bool = False  # only this node's people may learn of the reading
-    with_ended: bool = False  # compare also the alerts that are no longer in force
-    # With `is_wanted_list`, the other way round: those of these records that one of these packed `WantedAlert`s wants.
-    among: Sequence[bytes] = ()
-    wanted_by: Sequence[str] = ()
 
 
 class IndexLag(TypedDict):

@@ -8,6 +8,7 @@ from node.api.arguments import RequiredText, Truthy
 from node.api.calls.rows import (
     Author,
     Fields,
+    FieldValue,
     HeldLog,
     IncomingEntries,
     Maskable,
@@ -30,6 +31,7 @@ class StatsRow(TypedDict):
     mass_g: str  # a decimal number
     other: dict[str, str]  # amounts that have no mass, by unit
     qualified: NotRequired[dict[str, dict[str, str]]]  # the parts that are suspected, approximate or gross, by unit
+    sealed: NotRequired[bool]  # only sealed records support it
 
 
 class UncountedItems(TypedDict):
@@ -50,12 +52,22 @@ class DifferingAmounts(TypedDict):
     counted_items: list[Fields]
 
 
+class MovingConflict(TypedDict):
+    """A conflicting correction by which a seizure would be in another row or period."""
+
+    counted: str  # the seizure's short id
+    field: str
+    value: FieldValue  # that the figures take
+    other: FieldValue
+
+
 class UncountedDrugs(TypedDict):
     """The keys of a `StatsAnswer` on drugs that its figures may lack, as a report repeats them."""
 
     uncounted: list[UncountedItems]
     uncompared: int
     differing: NotRequired[list[DifferingAmounts]]
+    conflicts: NotRequired[list[MovingConflict]]
 
 
 class CreditedRow(TypedDict):
@@ -75,6 +87,7 @@ class StatsAnswer(SealedCoverage):
     possibly: list[list[str]]  # pairs of short ids that only one side calls the same seizure
     marked_left_out: int
     erased: int
+    includes_sealed: NotRequired[bool]  # sealed entries have gone into it
     closed: NotRequired[int]  # seizures that a search for words leaves out, because their review is overdue
     credited: NotRequired[list[CreditedRow]]  # only if a grouping is by agency
     not_heard: list[SilentNode]
@@ -84,8 +97,8 @@ class StatsAnswer(SealedCoverage):
     no_room_to_log: NotRequired[UnloggedRecords]
     damaged: NotRequired[StoreDamage]
     clock: NotRequired[WrongClock]
-    # Only with `values_of`. For each item: the record's id, its time, region, agency, unit, whether it is marked or
-    # sealed, substance, measure, whole amount, billionths, and the texts of each such field (None if it is closed).
+    # Only with `values_of`. For each item: the record's id, its time, region, agency, unit, whether it is sealed,
+    # substance, measure, whole amount, billionths, and the texts of each such field (None if it is closed).
     items: NotRequired[list[list[Any]]]
     own_fields: NotRequired[list[str]]  # that those seizures have
     # Only with `twins`:
@@ -94,6 +107,7 @@ class StatsAnswer(SealedCoverage):
     repeated: NotRequired[list[str]]  # the ids of the reports in "same"
     uncounted: NotRequired[list[UncountedItems]]
     differing: NotRequired[list[DifferingAmounts]]
+    conflicts: NotRequired[list[MovingConflict]]
     uncompared: NotRequired[int]  # sealed reports that were not compared with the plain one that is counted
     # The node logs and removes these:
     counted: NotRequired[list[bytes]]  # the marked records in the figures

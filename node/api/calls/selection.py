@@ -21,8 +21,9 @@ class SelectAnswer(SealedCoverage):
     closed: int  # records that are left out, or whose words were not searched, because their review is overdue
     marked_left_out: int  # marked records that were not searched, because no purpose was given
     # Only with `mentions_of`, instead of the ids. For each: its key, text and date of birth, the id of its record or of
-    # the report that counts for that, whether it is a seizure, its agency and time, and 1 if marked or 2 if sealed.
+    # the report that counts for that, whether it is a seizure, its agency and time, and whether it is sealed.
     mentions: NotRequired[list[list[Any]]]
+    includes_sealed: NotRequired[bool]  # sealed entries have gone into it
     searched: NotRequired[int]  # marked records that were searched; the node logs and removes this key
 
 

@@ -22,7 +22,7 @@ def list_tables(table: Breakdown, format_mass: Callable[[Decimal], Cell], mass_t
         lines: Lines = [[title, _("seizures"), mass_title, *map(unit_text, units)]]
         for row in rows:
             now = table.tally(row.key).amounts
-            lines.append([row.name, now.count, format_mass(now.mass_g), *(now.other.get(unit, "") for unit in units)])
+            lines.append([row.title, now.count, format_mass(now.mass_g), *(now.other.get(unit, "") for unit in units)])
         if table.before is not None:
             lines[0] += [*(_("before: {amount}").format(amount=name) for name in lines[0][1:3]), _("change")]
             for line, row in zip(lines[1:], rows, strict=True):
@@ -35,11 +35,11 @@ def list_tables(table: Breakdown, format_mass: Callable[[Decimal], Cell], mass_t
         mass_title: lambda tally: format_mass(tally.mass_g),
     }
     for name, measure in measures.items():
-        lines = [[f"{title}: {name}", *(column.name for column in table.columns), _("Total")]]
+        lines = [[f"{title}: {name}", *(column.title for column in table.columns), _("Total")]]
         lines[0] += [] if table.before is None else [_("before")]
         for row in rows:
             lines.append(
-                [row.name, *(measure(table.tally(row.key, key)) for key in (*(one.key for one in table.columns), ALL))]
+                [row.title, *(measure(table.tally(row.key, key)) for key in (*(one.key for one in table.columns), ALL))]
             )
             lines[-1] += [] if table.before is None else [measure(table.tally(row.key, is_before=True))]
         yield lines
@@ -69,4 +69,5 @@ def list_ranking_lines(ranking: Ranking) -> Lines:
 
 def list_remarks(connection: Connection) -> list[str]:
     wanted = {"wanted": _("WANTED"), "possibly_wanted": _("may be wanted")}.get(connection.wanted)
-    return [*filter(None, (wanted, _("name only") if connection.is_name_only else ""))]
+    remarks = (wanted, connection.is_name_only and _("name only"), connection.is_sealed and _("sealed"))
+    return [remark for remark in remarks if remark]

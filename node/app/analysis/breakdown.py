@@ -36,10 +36,11 @@ from node.client import Node
 from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.text.notices import Notice
+from node.text.summaries import label_sealed
 from protocol.zone import ZONE_OFFSET_S
 
 type _Item = Sequence[Any]  # a row of `StatsAnswer["items"]`
-_RECORD, _AT_MS, _IS_PROTECTED, _MEASURE, _WHOLE, _BILLIONTHS, _FIRST_FIELD = 0, 1, 5, 7, 8, 9, 10
+_RECORD, _AT_MS, _IS_SEALED, _MEASURE, _WHOLE, _BILLIONTHS, _FIRST_FIELD = 0, 1, 5, 7, 8, 9, 10
 _DAY_MS: Final = 86_400_000
 _EPOCH: Final = date(1970, 1, 1).toordinal()
 ALL: Final = "(all)"  # the key of a row or a column of totals
@@ -51,6 +52,7 @@ class SeizureTally:
 
     times_ms: dict[bytes, int] = field(default_factory=dict)  # by record
     billionths: dict[str, int] = field(default_factory=dict)  # by measure
+    has_plain: bool = False  # not all of them are sealed
 
     @property
     def count(self) -> int:
@@ -72,6 +74,11 @@ class Group(NamedTuple):
     key: str
     code: str  # for programs: the key, or the commonest form of a free text
     name: str  # for people
+    is_sealed: bool = False  # only sealed records support it
+
+    @property
+    def title(self) -> str:
+        return label_sealed(self.name, is_sealed=self.is_sealed)
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,6 +95,10 @@ class Breakdown:
     def change(self, row: str = ALL) -> int:
         """Return by how many seizures a row has risen."""
         return self.tally(row).count - self.tally(row, is_before=True).count
+
+    def is_sealed(self, row: str = ALL, column: str = ALL) -> bool:
+        """Return whether only sealed records support a row, a column or a cell, in both periods."""
+        return not (self.tally(row, column).has_plain or self.tally(row, column, is_before=True).has_plain)
 
     @property
     def has_overlap(self) -> bool:
@@ -109,24 +120,12 @@ class CountedItems:
     query_before: str
     agency_titles: Mapping[str, str]
 
-    @property
-    def has_protected(self) -> bool:
-        """Whether a table on the screen may name something from a sealed or marked record."""
-        return any(item[_IS_PROTECTED] for item in (*self.stats.answer["items"], *(self.items_before or ())))
-
-    def tabulate(self, by: Sequence[str] = (), *, for_paper: bool = False) -> Breakdown:
-        """Return the table, or another one by a period and one of the same groupings.
-
-        `for_paper` leaves out sealed and marked seizures: beside a name to find, even a day and a mass tell much.
-        """
+    def tabulate(self, by: Sequence[str] = ()) -> Breakdown:
+        """Return the table, or another one by a period and one of the same groupings."""
         by, fields = tuple(by or self.by), _list_fields(self.by)
         readers = [_KeyReader(grouping, fields) for grouping in by]
-
-        def add_up(items: Iterable[_Item]) -> dict[tuple[str, str], SeizureTally]:
-            return _add_up((item for item in items if not (for_paper and item[_IS_PROTECTED])), readers)
-
-        cells = add_up(self.stats.answer["items"])
-        before = None if self.items_before is None or PERIODS.keys() & by[:1] else add_up(self.items_before)
+        cells = _add_up(self.stats.answer["items"], readers)
+        before = None if self.items_before is None or PERIODS.keys() & by[:1] else _add_up(self.items_before, readers)
         table = Breakdown(by, (), (), cells, before)
         row_keys, column_keys = {row for row, _column in (*cells, *(before or ()))}, {column for _row, column in cells}
         rows = readers[0].list_groups(row_keys, table.tally, self.agency_titles)
@@ -139,6 +138,8 @@ class CountedItems:
                 )
             )
         columns = readers[-1].list_groups(column_keys, lambda key: table.tally(ALL, key), self.agency_titles)
+        rows = [row._replace(is_sealed=table.is_sealed(row.key)) for row in rows]
+        columns = [column._replace(is_sealed=table.is_sealed(ALL, column.key)) for column in columns]
         return replace(table, rows=rows, columns=columns)
 
 
@@ -169,6 +170,7 @@ def list_totals(table: Breakdown) -> list[dict[str, Any]]:
             total: dict[str, Any] = {"key": row.code, "name": row.name, **asdict(now.amounts)}
             total |= {"column": column.code, "column_name": column.name} if table.columns else {}
             total |= {} if table.before is None else {"before": asdict(before.amounts)}
+            total |= {"sealed": True} if table.is_sealed(row.key, column.key) else {}
             totals += [total] if now.count or before.count else []
     return totals
 
@@ -247,6 +249,7 @@ def _add_up(items: Iterable[_Item], readers: Sequence[_KeyReader]) -> dict[tuple
             for column in (ALL, *columns):
                 tally = cells[row, column]
                 tally.times_ms[record] = at_ms
+                tally.has_plain |= not item[_IS_SEALED]
                 tally.billionths[measure] = tally.billionths.get(measure, 0) + amount
     return dict(cells)
 

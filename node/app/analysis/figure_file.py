@@ -16,10 +16,10 @@ from node.app.subjects.events import describe_event
 from node.app.tables.cells import cell_text
 from node.app.tables.workbooks.writer import SheetLine, write_small_workbook
 from node.app.tables.write_workbook import text_into
-from node.reports.html import marked_words
 from node.text.i18n import _, language
 from node.text.labels import unit_text
 from node.text.record_state import sender_name
+from node.text.summaries import label_sealed
 
 
 def save_figures(path: Path, figures: PeriodFigures, titles: Mapping[str, str], banners: Sequence[str]) -> None:
@@ -57,15 +57,15 @@ def _list_lines(figures: PeriodFigures, titles: Mapping[str, str]) -> Iterator[S
     tables = {"substance": _("By drug"), "unit": _("By team"), "agency": _("By agency"), "region": _("By region")}
     for by, title in tables.items():
         yield from _head(title, columns)
-        yield from (SheetLine([name_of(by, row.key, titles), *cells_of(row)]) for row in figures.tables[by])
+        for row in figures.tables[by]:
+            yield SheetLine([label_sealed(name_of(by, row.key, titles), is_sealed=row.is_sealed), *cells_of(row)])
     month_units = [*dict.fromkeys([*units, *(unit for bar in figures.months for unit in bar.amounts.other)])]
     yield from _head(_("Seizures by month"), [_("seizures"), _("grams"), *map(unit_text, month_units)])
     for bar in figures.months:
         yield SheetLine([f"{bar.days.first} – {bar.days.last}", *bar.amounts.numbers(month_units)])
     yield from _head(_("Largest seizures"), [])
-    for row in figures.largest:  # what a restricted record says stays on the screen
-        mark, event = marked_words(row["marked"], sealed=bool(row.get("sealed")), translate=_), describe_event(row)
-        yield SheetLine([mark or f"{event.day}, {sender_name(row)}: {event.text}"])
+    for event in map(describe_event, figures.largest):
+        yield SheetLine([f"{event.day}, {sender_name(event.row)}: {event.text}"])
     notices = [*stats.double_count_notices, *stats.gap_notices]
     yield from (SheetLine([note]) for note in ("", *figures.credit_notes, *(notice.text for notice in notices)))
 

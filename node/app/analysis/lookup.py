@@ -123,7 +123,6 @@ def _report_misread_words(query: str, empty_query: str) -> None:
     if empty_query:
         misread_words.refuse_misread_words(query)
         return
-    misread_words.refuse_misleading_matches(query)
     if doubt := misread_words.doubt_matches(query):
         notify(notice_of(doubt))
 

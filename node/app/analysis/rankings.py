@@ -25,8 +25,8 @@ from node.text.cut_list import CutList, cut_by_option
 from node.text.notices import Notice
 
 type _Mention = Sequence[Any]  # a row of `SelectAnswer["mentions"]`
-_KEY, _TEXT, _BORN, _EVENT, _IS_SEIZURE, _AGENCY, _AT_MS, _PROTECTION = range(8)
-_SEALED: Final = 2
+_KEY, _TEXT, _BORN, _EVENT, _IS_SEIZURE, _AGENCY, _AT_MS, _IS_SEALED = range(8)
+_TOO_VAGUE: Final = ("similar", "part_of_name")  # for a remark in a list
 
 
 class Connection(NamedTuple):
@@ -37,11 +37,13 @@ class Connection(NamedTuple):
     first_ms: int
     last_ms: int
     is_name_only: bool  # some of the records lack a year of birth, so they may be about namesakes
+    is_sealed: bool  # all of the records are
     wanted: str = ""  # "wanted" or "possibly_wanted"
 
     def describe_for_programs(self) -> dict[str, Any]:
         facts = self._asdict()
-        return {"key": facts.pop("subject").text, "name_only": facts.pop("is_name_only"), **facts}
+        sealed = {"sealed": True} if facts.pop("is_sealed") else {}
+        return {"key": facts.pop("subject").text, "name_only": facts.pop("is_name_only"), **facts, **sealed}
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,18 +51,12 @@ class Ranking:
     kind: str
     query: str
     listed: CutList[Connection]  # those in most seizures first
-    has_protected: bool  # sealed or marked records have gone into it
     notices: Sequence[Notice]
     marked_left_out: int
 
 
-def rank_subjects(
-    session: Session, node: Node, kind: str, words: str, *, shared: bool, limit: int | None, for_paper: bool = False
-) -> Ranking:
-    """Rank the plates, phones or persons of the records that match. `shared` keeps those that several agencies have.
-
-    `for_paper` leaves out all that sealed and marked records say.
-    """
+def rank_subjects(session: Session, node: Node, kind: str, words: str, *, shared: bool, limit: int | None) -> Ranking:
+    """Rank the plates, phones or persons of the records that match. `shared` keeps those that several agencies have."""
     if kind not in SUBJECT_KINDS:
         raise UsageError(
             "{what}: not known here",
@@ -72,17 +68,13 @@ def rank_subjects(
     claim_all_records(session, answer["marked_left_out"])
     by_key: dict[str, list[_Mention]] = {}
     for mention in answer["mentions"]:
-        if not (for_paper and mention[_PROTECTION]):
-            by_key.setdefault(mention[_KEY], []).append(mention)
+        by_key.setdefault(mention[_KEY], []).append(mention)
     groups: Iterable[list[_Mention]] = by_key.values()
     if kind == "person":
         groups = (person for namesakes in groups for person in _tell_apart(namesakes))
     groups = sorted((group for group in groups if not shared or len({row[_AGENCY] for row in group}) > 1), key=_rank)
-    connections, notices, has_protected = _compare_with_wanted(session, node, kind, groups[:limit], for_paper=for_paper)
-    has_protected |= any(mention[_PROTECTION] for mention in answer["mentions"])
-    return Ranking(
-        kind, query, cut_by_option(connections, len(groups)), has_protected, notices, answer["marked_left_out"]
-    )
+    connections, notices = _compare_with_wanted(session, node, [_to_connection(kind, one) for one in groups[:limit]])
+    return Ranking(kind, query, cut_by_option(connections, len(groups)), notices, answer["marked_left_out"])
 
 
 def _rank(mentions: Sequence[_Mention]) -> tuple[int, int, str, str]:
@@ -127,31 +119,33 @@ def _to_connection(kind: str, mentions: Sequence[_Mention]) -> Connection:
     times_ms = [mention[_AT_MS] for mention in mentions]
     is_name_only = kind == "person" and not all(mention[_BORN] for mention in mentions)
     agencies = sorted({mention[_AGENCY] for mention in mentions})
+    is_sealed = all(mention[_IS_SEALED] for mention in mentions)
     return Connection(
-        subject, -seizure_count, seizure_count - record_count, agencies, min(times_ms), max(times_ms), is_name_only
+        subject,
+        -seizure_count,
+        seizure_count - record_count,
+        agencies,
+        min(times_ms),
+        max(times_ms),
+        is_name_only,
+        is_sealed,
     )
 
 
 def _compare_with_wanted(
-    session: Session, node: Node, kind: str, groups: Sequence[Sequence[_Mention]], *, for_paper: bool
-) -> tuple[list[Connection], list[Notice], bool]:
-    """Return the connections, what could not be compared, and whether a sealed or marked alert wants any of them."""
-    connections, notices, has_protected = [_to_connection(kind, group) for group in groups], dict[Notice, None](), False
-    is_only_sealed = [all(mention[_PROTECTION] == _SEALED for mention in group) for group in groups]
+    session: Session, node: Node, connections: list[Connection]
+) -> tuple[list[Connection], list[Notice]]:
+    """Return the connections, each with whether it is wanted, and what could not be compared."""
+    notices = dict[Notice, None]()
     with open_discreet_search(session, node) as search:
-        for is_secret in {*is_only_sealed}:
+        for is_secret in {row.is_sealed for row in connections}:
             sought = {
-                index: to_sought(connections[index].subject)
-                for index, one in enumerate(is_only_sealed)
-                if one == is_secret
+                index: to_sought(row.subject) for index, row in enumerate(connections) if row.is_sealed == is_secret
             }
             alerts = load_readable_wanted(search, sought.values(), is_secret=is_secret)
             notices |= dict.fromkeys(describe_left_out(search, alerts))
             for index, value in sought.items():
-                for row, match in alerts.compare([value]):
-                    is_protected = bool(row["marked"] or row.get("sealed"))
-                    if match.doubt not in ("similar", "part_of_name") and not (for_paper and is_protected):
-                        connections[index] = connections[index]._replace(wanted=match.kind)
-                        has_protected |= is_protected
-                        break
-    return connections, [*notices], has_protected
+                matches = (match for _row, match in alerts.compare([value]) if match.doubt not in _TOO_VAGUE)
+                if match := next(matches, None):
+                    connections[index] = connections[index]._replace(wanted=match.kind)
+    return connections, [*notices]

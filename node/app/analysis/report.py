@@ -13,7 +13,7 @@ from ledger.records.merged_field import ITEM_WORDS
 from ledger.search.language.gazetteer import region_codes, region_name, substance_name
 from ledger.search.query import parse_query, split_query
 from node.api.arguments import MATCHES_MAX
-from node.api.calls.rows import Fields
+from node.api.calls.rows import EntryView, Fields
 from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
 from node.api.calls.seizures import CreditedRow, StatsAnswer, StatsRequest, StatsRow
 from node.api.calls.status import StatusAnswer, StatusRequest
@@ -26,7 +26,7 @@ from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
 from node.app.reading.doubts import claim_all_records
-from node.app.reading.reader import agency_titles, open_reading
+from node.app.reading.reader import ReadingNode, agency_titles, open_reading
 from node.app.records.contradicted import count_contradicted
 from node.app.records.find import read_search
 from node.app.subjects.unfollowed_names import warn_of_unfollowed_names
@@ -67,12 +67,6 @@ COUNTED_BY: Final = ("region", "substance", "month", "agency")
 _SUMMARY_CHARS_MAX: Final = 600
 
 _SAID_IN_NOTES = frozenset({"marked", "masked", "not_heard", "stale"})  # the paper has its own words for these reasons
-
-
-class _Scope(Purpose, total=False):
-    """The arguments that all requests of one report share."""
-
-    plain: bool
 
 
 class _Findings(NamedTuple):
@@ -117,12 +111,9 @@ def gather_report(
     not list are not read, so "match_count" may lack them. With `preview_rows`, only so many records are read and the
     others are not counted, but the figures include them all. `status` is the node's, if the caller has it already.
     """
-    scope: _Scope = {**session.purpose()}
-    if not sealed:
-        scope["plain"] = True
-    elif session.purpose():
-        session.memory.purpose_use.is_about_sealed = True
-    if session.purpose():  # merely counting a marked plain record of another type would publish the purpose
+    session, purpose = session if sealed else session.without_sealed(), session.purpose()
+    session.memory.purpose_use.is_about_sealed |= sealed and bool(purpose)
+    if purpose:  # merely counting a marked plain record of another type would publish the purpose
         counts_all_types = False
     with open_reading(session) as node:
         typed, words = words, read_search(session, node, words, for_figures=True)
@@ -132,7 +123,7 @@ def gather_report(
         findings = _load_findings(
             session,
             node,
-            scope,
+            purpose,
             typed,
             words,
             full=full,
@@ -140,12 +131,12 @@ def gather_report(
             counts_all_types=counts_all_types,
             preview_rows=preview_rows,
         )
-        quoted = _list_quoted(findings)
+        quoted = _list_quoted(node, purpose, findings)
         earlier, earlier_words = None, "" if full else words_for_period_before(words, wall_ms())
         if earlier_words:
-            earlier = _load_earlier(node, scope, earlier_words, titles)
-            if sealed or session.why:  # the marks and readers of its records apply to the paper, too
-                request = FindRequest(words=f"type:seizure {earlier_words}", **scope)
+            earlier = _load_earlier(node, purpose, earlier_words, titles)
+            if sealed or purpose:  # the marks and readers of its records apply to the paper, too
+                request = FindRequest(words=f"type:seizure {earlier_words}", **purpose)
                 quoted += _counted_matches(find_all(node, request)["hits"], set())
         readers = _load_readers(node, quoted, titles)
         notices = [*warn_of_unfollowed_names(session, node, words), *_note_contradicted(session, node, words)]
@@ -199,7 +190,8 @@ def gather_report(
 
 
 def _note_contradicted(session: Session, node: Node, words: str) -> list[Notice]:
-    count = count_contradicted(session, node, words, only_open=True)
+    paper = session.for_paper()  # the report does not bear the marks of exhibits
+    count = count_contradicted(paper, ReadingNode(paper, node), words)
     text = _(
         "Seizures that are counted as reported, although a laboratory has found something else: {count}. Results on "
         "marked or sealed exhibits were not looked at."
@@ -210,7 +202,7 @@ def _note_contradicted(session: Session, node: Node, words: str) -> list[Notice]
 def _load_findings(
     session: Session,
     node: Node,
-    scope: _Scope,
+    purpose: Purpose,
     typed: str,
     words: str,
     *,
@@ -224,17 +216,17 @@ def _load_findings(
     With `lists_seizures`, the paper lists no record of another type. The other options are those of `gather_report`.
     """
     is_narrowed = lists_seizures and not counts_all_types and bool(words or session.purpose())
-    find = partial(_find, node, scope, brief=lists_seizures, preview_rows=preview_rows)
+    find = partial(_find, node, purpose, brief=lists_seizures, preview_rows=preview_rows)
     search = find(f"type:seizure {words}" if is_narrowed else words or "since:1970")
     is_preview = preview_rows is not None and len(search["hits"]) > preview_rows
     stats = send(
-        node, StatsRequest(words=words, by=COUNTED_BY[0], also_by=(*COUNTED_BY[1:], "unit"), twins=True, **scope)
+        node, StatsRequest(words=words, by=COUNTED_BY[0], also_by=(*COUNTED_BY[1:], "unit"), twins=True, **purpose)
     )
     if not lists_seizures:  # only a seizure has drugs; any other record mentions them
         text_query = read_search(session, node, typed, with_phrases=True, may_have_handles=True)
         others = find(text_query)["hits"] if text_query != words else []
         search = _with_matches(search, [match for match in others if match["type"] != "seizure"])
-    conflicts, rfis = _fetch_open_matters(node, scope) if full else ([], [])
+    conflicts, rfis = _fetch_open_matters(node, purpose) if full else ([], [])
 
     repeated_ids = set(stats.get("repeated", ()))
     match_count = len(search["hits"] if full else _counted_matches(search["hits"], repeated_ids))
@@ -250,17 +242,21 @@ def _load_findings(
     return _Findings(search, stats, conflicts, rfis, match_count, covered, listed, is_preview)
 
 
-def _list_quoted(findings: _Findings) -> list[SearchMatch]:
-    """Return the listed records, and the second reports whose drugs the paper names: their marks apply to it, too."""
+def _list_quoted(node: Node, purpose: Purpose, findings: _Findings) -> list[EntryView]:
+    """Return the listed records, and those of which the paper's notes tell something: their marks apply to it, too."""
     stats = findings.stats
     second_reports = tuple(row["report"] for row in (*stats.get("uncounted", ()), *stats.get("differing", ())))
-    second_matches = [match for match in findings.search["hits"] if match["id"].startswith(second_reports)]
-    return [*findings.listed.rows, *second_matches]
+    short_ids = (*second_reports, *(row["counted"] for row in stats.get("conflicts", ())))
+    named = [match for match in findings.search["hits"] if match["id"].startswith(short_ids)]
+    # A conflict is named even if the side that counts puts its seizure outside the query.
+    unlisted = (short for short in short_ids if not any(match["id"].startswith(short) for match in named))
+    shown = (send(node, ShowRequest(prefix=short, **purpose)) for short in dict.fromkeys(unlisted))
+    return [*findings.listed.rows, *named, *filter(None, shown)]
 
 
-def _list_disclosed(findings: _Findings, quoted: Sequence[SearchMatch]) -> list[SearchMatch | ConflictRow | RfiRow]:
+def _list_disclosed(findings: _Findings, quoted: Sequence[EntryView]) -> list[EntryView | ConflictRow | RfiRow]:
     """Return every record of which the paper tells something. It must be as protected as they are."""
-    rows: list[SearchMatch | ConflictRow | RfiRow] = [*findings.covered, *quoted, *findings.conflicts, *findings.rfis]
+    rows: list[EntryView | ConflictRow | RfiRow] = [*findings.covered, *quoted, *findings.conflicts, *findings.rfis]
     return [row for row in rows if not row.get("masked")]
 
 
@@ -286,11 +282,12 @@ def _count_double_reports(stats: StatsAnswer) -> DoubleCounts:
         "uncounted": stats.get("uncounted", []),
         "differing": stats.get("differing", []),
         "uncompared": stats.get("uncompared", 0),
+        "conflicts": stats.get("conflicts", []),
     }
 
 
-def _load_earlier(node: Node, scope: _Scope, words: str, titles: Mapping[str, str]) -> EarlierTotals:
-    stats = send(node, StatsRequest(words=words, by="substance", also_by=("agency", "unit"), **scope))
+def _load_earlier(node: Node, purpose: Purpose, words: str, titles: Mapping[str, str]) -> EarlierTotals:
+    stats = send(node, StatsRequest(words=words, by="substance", also_by=("agency", "unit"), **purpose))
     query, tables = parse_query(words, wall_ms()), {"substance": stats["rows"], **stats["tables"]}
     return {
         "since_ms": query.since_ms or 0,
@@ -305,7 +302,7 @@ def _with_titles(row: CreditedRow, titles: Mapping[str, str]) -> CreditedRow:
     return {**row, "agency": agency, "reported_by": reported_by}
 
 
-def _find(node: Node, scope: _Scope, words: str, *, brief: bool, preview_rows: int | None) -> FindAnswer:
+def _find(node: Node, purpose: Purpose, words: str, *, brief: bool, preview_rows: int | None) -> FindAnswer:
     """Search for the records to list. With `brief`, ask only for the fields that the paper shows of a seizure."""
     time_fields = [name for name, _part in event_time_fields()]
     fields = [*GIST, ITEM_WORDS, "region", "place", *time_fields] if brief else []
@@ -316,14 +313,14 @@ def _find(node: Node, scope: _Scope, words: str, *, brief: bool, preview_rows: i
         counted_seizures=brief and preview_rows is not None,
         earlier=False,
         brief_fields=fields,
-        **scope,
+        **purpose,
     )
     return send(node, request)
 
 
-def _fetch_open_matters(node: Node, scope: _Scope) -> tuple[list[ConflictRow], list[RfiRow]]:
+def _fetch_open_matters(node: Node, purpose: Purpose) -> tuple[list[ConflictRow], list[RfiRow]]:
     """Return the open conflicts and the unanswered requests."""
-    return send(node, ConflictsRequest(**scope)), send(node, RfisRequest(due=True, **scope))["rows"]
+    return send(node, ConflictsRequest(**purpose)), send(node, RfisRequest(due=True, **purpose))["rows"]
 
 
 def _strictest_mark(marks: Sequence[str]) -> str:
@@ -374,7 +371,7 @@ def _cut_sentence(listed: CutList[SearchMatch]) -> str:
     return f"{listed.sentence}. {rest}" if listed.is_cut else ""
 
 
-def _load_readers(node: Node, matches: Iterable[SearchMatch], titles: Mapping[str, str]) -> dict[str, str]:
+def _load_readers(node: Node, matches: Iterable[EntryView], titles: Mapping[str, str]) -> dict[str, str]:
     """Return the readers of each sealed one of these records, by its id."""
     return {match["id"]: _readers_text(node, match["id"], titles) for match in matches if match.get("sealed")}
 

@@ -1,11 +1,14 @@
-"""Loads what a case contains. Nothing of it is stored."""
+"""Loads the one list of what a case contains. Nothing of it is stored.
+
+The screen, the paper, the total, the handover and the check before concluding all read it.
+"""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from node.api.calls.exhibits import ExhibitRow
 from node.api.calls.questions import RfiRow, RfisRequest
-from node.api.calls.records import ShowAnswer, ShowRequest
+from node.api.calls.records import AttachedRequest, FileRow, ShowAnswer, ShowRequest
 from node.api.calls.rows import TransferRow
 from node.api.calls.search import FindRequest
 from node.api.calls.states import StateRow
@@ -14,7 +17,7 @@ from node.api.incomplete import Claim
 from node.api.request import send
 from node.api.row_duties import holders, is_held_by
 from node.app.case_contents.drug_difference import DrugDifference, load_drug_differences
-from node.app.case_contents.exhibits import find_exhibits_of, load_exhibits
+from node.app.case_contents.exhibits import Report, event_of, find_exhibits_of, load_exhibits, load_joint_reports
 from node.app.case_contents.members import CaseMembers, load_members
 from node.app.core.session import Session
 from node.app.reading.linked import load_linked
@@ -32,7 +35,13 @@ class CaseContents:
     exhibits: Sequence[ExhibitRow]
     drug_differences: Sequence[DrugDifference]
     questions: Sequence[RfiRow]
-    full_views: Mapping[str, ShowAnswer]  # of the answered questions and the moved or examined exhibits, by id
+    joint_reports: Sequence[Report]  # of its seizures, also those that are not in the case
+    # By id: the case, the earlier ones, and each record that has a remark, a file, an answer, a handover or a result.
+    full_views: Mapping[str, ShowAnswer]
+
+    @property
+    def files(self) -> list[tuple[ShowAnswer, FileRow]]:
+        return [(view, file) for view in self.full_views.values() for file in view.get("files") or ()]
 
     @property
     def seizures(self) -> list[StateRow]:
@@ -41,7 +50,7 @@ class CaseContents:
     def count_seizures_once(self) -> list[StateRow]:
         """Return one report of each seizure: the one that statistics count, if the case has it."""
         reports = sorted(self.seizures, key=lambda row: "counted_as" not in row)
-        return [*{row.get("counted_as", row["id"]): row for row in reports}.values()]
+        return [*{event_of(row): row for row in reports}.values()]
 
     def list_exhibits_not_with(self, transfer: TransferRow) -> list[ExhibitRow]:
         """Return the exhibits that have not followed the case to its receiver. They move only by their own steps."""
@@ -61,7 +70,7 @@ class CaseContents:
 
 
 def load_case_contents(session: Session, node: Node, case: ShowAnswer) -> CaseContents:
-    """Return what a readable case contains. Each answered question and each moved exhibit costs a request."""
+    """Return what a readable case contains. Each of its `full_views` costs a request."""
     members = load_members(session, node, case)
     records = load_linked(session, node, members.ids, with_lapsed=True)
     missing_count = len(members.ids) - node.coverage.unreviewed - len(records)
@@ -73,7 +82,8 @@ def load_case_contents(session: Session, node: Node, case: ShowAnswer) -> CaseCo
     standing = [row for row in unmasked if not row["retracted"]]
 
     # Somebody still holds an exhibit after the report of its seizure has been retracted.
-    exhibit_ids = find_exhibits_of(session, node, [row for row in unmasked if row["type"] == "seizure"])
+    joint_reports = load_joint_reports(session, node, [row for row in unmasked if row["type"] == "seizure"])
+    exhibit_ids = find_exhibits_of(session, node, joint_reports)
     seized_ids = [id_ for own_ids in exhibit_ids.values() for id_ in own_ids]
     exhibits = load_exhibits(session, node, [*seized_ids, *_list_ids(standing, "evidence")])
     shown_ids = {exhibit["id"] for exhibit in exhibits}
@@ -89,7 +99,9 @@ def load_case_contents(session: Session, node: Node, case: ShowAnswer) -> CaseCo
         exhibits=exhibits,
         drug_differences=load_drug_differences(session, node, exhibits),
         questions=questions,
-        full_views=_load_full_views(session, node, questions, exhibits),
+        joint_reports=[row for row in joint_reports if not (row.get("masked") or row["retracted"])],
+        full_views={view["id"]: view for view in (case, *members.earlier_cases)}
+        | _load_full_views(session, node, unmasked, questions, exhibits),
     )
 
 
@@ -104,9 +116,17 @@ def _load_questions(session: Session, node: Node, ids: Sequence[str]) -> list[Rf
 
 
 def _load_full_views(
-    session: Session, node: Node, questions: Sequence[RfiRow], exhibits: Sequence[ExhibitRow]
+    session: Session,
+    node: Node,
+    records: Sequence[StateRow],
+    questions: Sequence[RfiRow],
+    exhibits: Sequence[ExhibitRow],
 ) -> dict[str, ShowAnswer]:
     """Only these records' steps belong to the story, so only they are read in full."""
     ids = [row["id"] for row in questions if any(unit["answer"] or unit["state"] == "delayed" for unit in row["units"])]
     ids += [row["id"] for row in exhibits if row["moves"] or row.get("results") or row.get("accounts")]
+    readable_ids = [row["id"] for row in records] + [row["id"] for row in exhibits if not row.get("masked")]
+    if other_ids := [bytes.fromhex(id_) for id_ in dict.fromkeys(readable_ids) if id_ not in ids]:
+        annotated_ids = {row["id"] for row in send(node, AttachedRequest(records=other_ids))["rows"]}
+        ids += [id_ for id_ in dict.fromkeys(readable_ids) if id_ in annotated_ids]
     return {id_: view for id_ in ids if (view := send(node, ShowRequest(prefix=id_, **session.purpose())))}

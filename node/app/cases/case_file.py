@@ -3,14 +3,14 @@
 The terminal, the page and the printed file all show this. Nothing of it is stored.
 """
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final, NamedTuple, cast
 
 from ledger.records.case_words import CASE_HANDOVER_STEPS
 from node.api.calls.exhibits import ExhibitRow
 from node.api.calls.questions import RfiRow
-from node.api.calls.records import ShowAnswer
+from node.api.calls.records import FileRow, ShowAnswer
 from node.api.calls.rows import EntryView, TransferRow
 from node.api.calls.states import StateRow
 from node.api.case_rows import continued_case_id, list_transfers
@@ -19,8 +19,10 @@ from node.api.row_state import cause_in, is_withdrawn
 from node.app.case_contents.alerts import CaseAlert, CaseAlerts, find_case_alerts
 from node.app.case_contents.contents import CaseContents, load_case_contents
 from node.app.case_contents.exhibit_condition import last_condition
-from node.app.case_contents.open_items import CaseTask, list_open_items
+from node.app.case_contents.exhibits import Report, event_of
+from node.app.case_contents.open_items import CaseTask, describe_conflicts, list_open_items
 from node.app.case_contents.pursuit import Pursuit, load_pursuit
+from node.app.case_contents.total_notes import explain_total
 from node.app.cases.removed_members import find_removed_ids
 from node.app.core.session import Session
 from node.app.exhibits.exhibits import describe_holder, move_doubts
@@ -64,6 +66,10 @@ class CaseFile:
     records: Sequence[StateRow]  # its members whose text is here
     events: Sequence[RecordEvent]  # the oldest first
     seized: Sequence[str]  # the total of each drug
+    total_notes: Sequence[str]  # what that leaves out, or may count twice
+    joint_reports: Sequence[Report]  # of which those notes may tell
+    second_reports: Mapping[str, str]  # by id: the short id of the report that is in the total in its place
+    files: Sequence[tuple[ShowAnswer, FileRow]]  # of the case and of all its records
     by_name_ids: Collection[str]  # the members that may be about a namesake
     seized_by_name: Sequence[str]  # the part of `seized` that only they state
     associates: Sequence[Associate]
@@ -96,14 +102,18 @@ class CaseFile:
         return [*inherited.values()]
 
     def caveat_of(self, event: RecordEvent) -> str:
-        return _("name only") if event.row["id"] in self.by_name_ids else ""
+        """Return why an event may not belong to the case, or is not in its total; else ""."""
+        caveats = [_("name only")] if event.row["id"] in self.by_name_ids else []
+        if not event.is_step and (counted := self.second_reports.get(event.row["id"])):
+            caveats.append(_("not counted: a second report of {id}").format(id=counted))
+        return " · ".join(caveats)
 
 
 def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
-    """Return all that a readable case contains. Each answered question and each moved exhibit costs a request."""
+    """Return all that a readable case contains."""
     contents = load_case_contents(session, node, case)
     counted, by_name_ids = contents.count_seizures_once(), contents.members.by_name_ids
-    certain_ids = {row.get("counted_as", row["id"]) for row in contents.seizures if row["id"] not in by_name_ids}
+    certain_ids = {event_of(row) for row in contents.seizures if row["id"] not in by_name_ids}
     transfer = _find_latest_transfer(contents)
     alerts = find_case_alerts(session, node, contents)
     pursuit = load_pursuit(session, node, contents, alerts)
@@ -116,10 +126,12 @@ def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
         records=contents.records,
         events=sorted(_list_events(contents, pursuit), key=lambda event: (event.at_ms, event.row["id"])),
         seized=_describe_totals(counted),
+        total_notes=_explain_total(contents),
+        joint_reports=contents.joint_reports,
+        second_reports=_list_second_reports(contents),
+        files=contents.files,
         by_name_ids=by_name_ids,
-        seized_by_name=_describe_totals(
-            [row for row in counted if row.get("counted_as", row["id"]) not in certain_ids]
-        ),
+        seized_by_name=_describe_totals([row for row in counted if event_of(row) not in certain_ids]),
         associates=count_associates(_with_latest_alerts(contents, alerts)),
         exhibits=contents.exhibits,
         open_questions=[*filter(units_owing, contents.questions)],
@@ -130,6 +142,19 @@ def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
         handover=[*_describe_case_handover(contents), *_describe_second_thoughts(session, node, contents)],
         staying_exhibits=contents.list_exhibits_not_with(transfer) if transfer else [],
     )
+
+
+def _explain_total(contents: CaseContents) -> list[str]:
+    disputed = (row for row in contents.count_seizures_once() if "items" in (row["conflicts"] or ()))
+    conflicts = (f"{row['short']}: {text}" for row in disputed for text in describe_conflicts(row))
+    return [*(notice.text for notice in explain_total(contents)), *conflicts]
+
+
+def _list_second_reports(contents: CaseContents) -> dict[str, str]:
+    counted = {event_of(row): row for row in contents.count_seizures_once()}
+    return {
+        row["id"]: counted[event_of(row)]["short"] for row in contents.seizures if row is not counted[event_of(row)]
+    }
 
 
 def _with_latest_alerts(contents: CaseContents, alerts: CaseAlerts) -> list[EntryView]:
@@ -162,26 +187,23 @@ def _list_events(contents: CaseContents, pursuit: Pursuit) -> Iterator[RecordEve
         row = record.copy()
         cast("dict[str, object]", row).pop("remarks", None)  # the sightings have lines of their own
         yield describe_event(row)
-    for view in (contents.case, *contents.members.earlier_cases, *contents.full_views.values()):
+    for view in contents.full_views.values():
         yield from _step_events(view)
-    for earlier in contents.members.earlier_cases:
-        yield from _file_events(earlier)
+    yield from (_file_event(view, file) for view, file in contents.files if view is not contents.case)
     for exhibit in contents.exhibits:
         if exhibit["id"] in contents.full_views:
             yield from _exhibit_handover_events(exhibit, contents.full_views[exhibit["id"]])
             yield from _statement_events(exhibit, contents.full_views[exhibit["id"]])
 
 
-def _file_events(earlier_case: ShowAnswer) -> Iterator[RecordEvent]:
-    """Yield the files of an earlier case. They stay on that one, to which the events lead."""
-    for file in earlier_case.get("files", ()):
-        row = earlier_case.copy()
-        row["sealed"] = bool(earlier_case.get("sealed") or file.get("sealed"))
-        name, details = (
-            value_text(file.get("name", "")),
-            f"{sender_name({'author': file['by']})} · {file['by']['name']}",
-        )
-        yield RecordEvent(row, file["time_ms"], step_label("attach"), name, details, is_step=True)
+def _file_event(record: ShowAnswer, file: FileRow) -> RecordEvent:
+    """A file stays on its own record, to which the event leads."""
+    row = record.copy()
+    row["sealed"] = bool(record.get("sealed") or file.get("sealed"))
+    about = "" if record["type"] == "case" else row_text(record)
+    details = " · ".join(filter(None, (sender_name({"author": file["by"]}), file["by"]["name"], about)))
+    name = value_text(file.get("name", ""))
+    return RecordEvent(row, file["time_ms"], step_label("attach"), name, details, is_step=True)
 
 
 def _step_events(record: ShowAnswer) -> Iterator[RecordEvent]:

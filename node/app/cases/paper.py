@@ -1,17 +1,12 @@
 """The case file as a document to print, with the id and signer of each record."""
 
-from collections.abc import Sequence
-
 from ledger.records.handling import strictest
-from node.api.calls.records import AttachedRequest, FileRow, ShowAnswer, ShowRequest
+from node.api.calls.records import FileRow, ShowAnswer
 from node.api.calls.rows import RecordRow
 from node.api.case_rows import case_status
-from node.api.request import send
 from node.app.cases.case_file import CaseFile
 from node.app.cases.sections import CaseSection, list_sections
-from node.app.core.session import Session
 from node.app.records.show import displayed_fields
-from node.client import Node
 from node.reports.html import escaped, marked_words, section, table, whole_page
 from node.text.formatting import when, who_of
 from node.text.i18n import _, language
@@ -21,19 +16,8 @@ from node.text.summaries import with_protections
 from node.text.tasks import kind_label
 
 
-def list_attached_files(session: Session, node: Node, case_file: CaseFile) -> list[tuple[ShowAnswer, FileRow]]:
-    """Return the files of a case and of its records. Cost: a request for each record that has any."""
-    attached = send(node, AttachedRequest(records=[bytes.fromhex(row["id"]) for row in case_file.records]))["rows"]
-    attached_ids = {row["id"] for row in attached}
-    ids = (row["id"] for row in case_file.records if row["id"] in attached_ids)
-    requests = (ShowRequest(prefix=id_, is_unshown=True, **session.purpose()) for id_ in ids)
-    views = [case_file.case, *case_file.earlier_cases, *filter(None, (send(node, request) for request in requests))]
-    return [(view, file) for view in {view["id"]: view for view in views}.values() for file in view.get("files") or ()]
-
-
 def render_case_file(
     case_file: CaseFile,
-    attached: Sequence[tuple[ShowAnswer, FileRow]],
     *,
     printed_by: str,
     network: str,
@@ -44,14 +28,14 @@ def render_case_file(
 
     `caveats` are sentences on what the node could not know or show.
     """
-    case = case_file.case
+    case, attached = case_file.case, case_file.files
     rows: dict[str, RecordRow] = {
         row["id"]: row
         for row in (case, *case_file.earlier_cases, *case_file.story_rows, *case_file.exhibits, *case_file.alerts)
     }
-    unmasked_rows = [
-        row for row in (*rows.values(), *(event.row for event in case_file.events)) if not row.get("masked")
-    ]
+    noted = [row for row in case_file.joint_reports if any(row["short"] in note for note in case_file.total_notes)]
+    quoted = (*rows.values(), *noted, *(event.row for event in case_file.events))
+    unmasked_rows = [row for row in quoted if not row.get("masked")]
     is_sealed = any(row.get("sealed") for row in unmasked_rows) or any(file.get("sealed") for _row, file in attached)
     mark = marked_words(strictest(*(row["marked"] for row in unmasked_rows)), sealed=is_sealed, translate=_)
     fields = displayed_fields(case) | {"status": code_label("status", case_status(case))}

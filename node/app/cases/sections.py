@@ -44,10 +44,9 @@ def list_sections(case_file: CaseFile, now_ms: int, rows_max: int | None = None,
     staying = [_exhibit_line(row) for row in case_file.staying_exhibits]
     alerts = [CaseLine("", _describe_alert(row), sender_name(row), row["short"]) for row in case_file.alerts]
     conflicts = {row["id"]: [*describe_conflicts(row)] for row in case_file.records if not row["retracted"]}
-    disputed = (row for row in case_file.records if "items" in (row["conflicts"] or ()))
-    totals += (CaseLine("", text, "", row["short"]) for row in disputed for text in conflicts.get(row["id"], ()))
+    totals += (CaseLine("", note) for note in case_file.total_notes)
     history = [
-        _event_line(event, case_file.caveat_of(event), *conflicts.get(event.row["id"], ()))
+        _event_line(event, case_file.caveat_of(event), *(() if event.is_step else conflicts.get(event.row["id"], ())))
         for event in case_file.events
     ]
     handover = [CaseLine("", fact.text) for fact in case_file.handover]

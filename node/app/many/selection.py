@@ -56,8 +56,8 @@ def _select(session: Session, words: str) -> dict[str, bool]:
         selection = select_records(session, node, query, only_matches=True)
         plain_matches = {*selection.plain}
         if selection.has_sealed_entries and plain_matches:
-            with keeping_coverage(node):
-                plain_matches = {*select_records(session, node, query, plain=True, only_matches=True).plain}
+            with keeping_coverage(node), open_reading(plain := session.without_sealed()) as plain_node:
+                plain_matches = {*select_records(plain, plain_node, query, only_matches=True).plain}
     if doubts := summarize_doubts(session.coverage, _GAPS, _DOUBT_CHARS_MAX):
         text = _("More records may match than this node can find now ({why})").format(why=doubts)
         insist(session, QuestionKind.INCOMPLETE, Notice(text, is_alarm=True), _("Go on with those that it has found?"))

@@ -5,6 +5,7 @@ from node.api.calls.states import StateRow
 from node.api.incomplete import Claim
 from node.api.request import send
 from node.app.core.session import Session
+from node.app.reading.doubts import claim_all_records
 from node.client import Node
 from node.text.formatting import when
 from node.text.i18n import _
@@ -12,7 +13,9 @@ from node.text.i18n import _
 
 def load_overdue(session: Session, node: Node, limit: int | None) -> OverdueAnswer:
     answer = send(node, OverdueRequest(limit=limit, **session.purpose()))
-    session.coverage.claims(Claim.LIST if answer["rows"] else Claim.ALL)
+    if answer["marked_left_out"] or not answer["rows"]:
+        claim_all_records(session, answer["marked_left_out"])
+    session.coverage.claims(Claim.LIST)
     return answer
 
 
@@ -30,8 +33,4 @@ def describe_overdue(row: StateRow) -> str:
         "review": _("{who} should have reviewed it by {time}"),
     }
     facts = row["overdue"]
-    return (
-        ""
-        if row.get("masked")
-        else sentences[facts["why"]].format(who=", ".join(facts["owed_by"]), time=when(facts["since_ms"]))
-    )
+    return sentences[facts["why"]].format(who=", ".join(facts["owed_by"]), time=when(facts["since_ms"]))

@@ -10,9 +10,10 @@ from keys.paths import is_file
 from ledger.entries.in_memory import InMemory
 from ledger.search.sqlite.projection import MemoryIndex
 from node.api.masking import content_rows, hide_or_collect
+from node.api.request import purpose_of
 from node.app.core.session import Session
 from node.app.core.store import open_reader
-from node.app.reading.purpose import log_reading, purpose_of, reader
+from node.app.reading.purpose import log_reading, reader
 from node.app.reading.sealed import note_or_hide
 from node.client import Node
 from node.client.local_index import open_node_index
@@ -47,7 +48,7 @@ class PrivateSearch:
             note_or_hide(self._session, self._node, self._view, request, sealed_rows)
         plain_rows = [row for row in content_rows(op, answer) if not any(row is other for other in sealed_rows)]
         marked_ids = hide_or_collect(request, plain_rows)
-        has_compared = request.get("is_wanted_list") and isinstance(answer, dict) and answer.get("searched")
+        has_compared = "sought" in request and isinstance(answer, dict) and answer.get("searched")
         if marked_ids or has_compared:
             log_reading(
                 self._session, self._node, marked_ids, purpose_of(request), is_private=bool(request.get("is_private"))

@@ -42,7 +42,6 @@ def explain_empty_search(
     *,
     limit: int,
     earlier: bool = True,
-    plain: bool = False,
     absent_words: Collection[str] = (),
 ) -> list[Notice]:
     """Say which part of a query leaves a search without matches.
@@ -59,18 +58,18 @@ def explain_empty_search(
         if any(word in absent_words for word in words.split()):
             return 0
         request = FindRequest(words=words, limit=limit if purpose else 1, total=True, earlier=earlier, **purpose)
-        return send(node, FindRequest.parse({**request.fields(), "plain": plain})).get("total", 0)
+        return send(node, request).get("total", 0)
 
     with keeping_coverage(node), looking_aside(session, Errand.HINT):
         return _explain(_split_parts(query, joins_words=is_one_number), count)
 
 
-def explain_empty_figures(session: Session, node: Node, query: str, *, plain: bool = False) -> list[Notice]:
+def explain_empty_figures(session: Session, node: Node, query: str) -> list[Notice]:
     """Say which part of a query leaves the figures without a seizure. Raises UsageError if it was misread."""
     refuse_misread_words(query)
 
     def count(words: str) -> int:
-        request = StatsRequest(words=words, by="month", plain=plain, **session.purpose())
+        request = StatsRequest(words=words, by="month", **session.purpose())
         return sum(row["count"] for row in send(node, request)["rows"])
 
     with keeping_coverage(node), looking_aside(session, Errand.HINT):

@@ -9,7 +9,7 @@ from keys.errors import LocalError, UsageError
 from keys.files import replace_file
 from keys.patterns import LazyPattern
 from keys.translatable import translatable
-from ledger.search.query_limits import check_query
+from ledger.search.query_limits import check_query, may_mislead
 from node.api.arguments import MATCHES_MAX
 from node.api.calls.rows import SilentNode
 from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
@@ -79,8 +79,8 @@ def read_search(
     """
     text = expand_saved_searches(session.home, text, keeps_unknown=for_figures or may_have_handles)
     check_query(text)
-    if ":" not in text and not ((for_figures or with_phrases) and text):
-        return text
+    if ":" not in text and not may_mislead(text) and not ((for_figures or with_phrases) and text):
+        return text  # which spares a look-up the dictionaries
     return read_query(
         node,
         text,

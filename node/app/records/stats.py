@@ -1,7 +1,7 @@
 """Count seizures, and warn of what the figures leave out or may count twice."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from node.api.calls.seizures import StatsAnswer, StatsRequest
@@ -12,13 +12,11 @@ from node.app.records.contradicted import count_contradicted
 from node.app.records.find import read_search, with_country_filter
 from node.app.subjects.unfollowed_names import describe_unfollowed, warn_of_unfollowed_names
 from node.client import Node
-from node.text.cut_list import cut_list
-from node.text.double_counting import credited_lines, uncounted_notices
+from node.text.double_counting import credited_lines, possible_double_notices, uncounted_notices
 from node.text.i18n import _
 from node.text.labels import code_text
 from node.text.notices import Notice
 from node.text.qualified_totals import qualified_lines
-from protocol import list_limits
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,6 +33,13 @@ class StatsResult:
     def is_empty(self) -> bool:
         """Whether nothing was counted, and nothing is known to be left out as a second report."""
         return not self.answer["rows"] and not uncounted_notices(self.answer)
+
+    def with_totals(self, totals: StatsAnswer) -> "StatsResult":
+        """Return this result with the numbers of another answer to the same request. It names no other record."""
+        answer = self.answer.copy()
+        answer["rows"], answer["tables"], answer["credited"] = totals["rows"], totals["tables"], totals["credited"]
+        notices = [*double_count_notices(answer), *_describe_contradicted(self.contradicted_count)]
+        return replace(self, answer=answer, double_count_notices=notices)
 
     def describe_for_programs(self) -> dict[str, Any]:
         answer = {key: value for key, value in self.answer.items() if key not in ("items", "own_fields")}
@@ -69,16 +74,16 @@ def count_seizures(
     return StatsResult(query, answer, gap_notices, notices, contradicted_count)
 
 
-def warn_of_sums(session: Session, node: Node, query: str, *, plain: bool, has_second_reports: bool) -> list[Notice]:
+def warn_of_sums(session: Session, node: Node, query: str, *, has_second_reports: bool) -> list[Notice]:
     """Return the warnings of the figures for a query that was read already, for a file that somebody will add up."""
     with node.coverage.unchanged():
-        answer = send(node, StatsRequest(words=query, by="substance", twins=True, plain=plain, **session.purpose()))
+        answer = send(node, StatsRequest(words=query, by="substance", twins=True, **session.purpose()))
     notices = []
     if has_second_reports and answer["same"]:
         text = _("second reports of a joint seizure: {count}. Leave the rows with counted_as out of sums")
         notices.append(Notice(text.format(count=answer["same"])))
         answer["same"] = 0
-    contradicted_count = count_contradicted(session, node, query, only_open=plain) if answer["rows"] else 0
+    contradicted_count = count_contradicted(session, node, query) if answer["rows"] else 0
     return [*notices, *double_count_notices(answer), *_describe_contradicted(contradicted_count)]
 
 
@@ -98,13 +103,7 @@ def double_count_notices(answer: StatsAnswer) -> list[Notice]:
     if count := answer["same"]:
         notices.append(Notice(_("{count} reports left out: the same event is counted once").format(count=count)))
     notices += uncounted_notices(answer)
-    pairs = [*answer["possibly"], *answer.get("alike", ())]
-    text = _("possibly the same seizure, counted twice: {one} and {other}")
-    listed = cut_list(pairs, list_limits.DOUBLE_REPORTS, "--json")
-    notices += [*(Notice(text.format(one=first, other=second)) for first, second in listed.rows), *listed.notices()]
-    if pairs:
-        notices.append(Notice(_("They are counted twice until both units answer"), command="hamkor same"))
-    return notices
+    return notices + possible_double_notices([*answer["possibly"], *answer.get("alike", ())])
 
 
 def _describe_qualified(answer: StatsAnswer) -> list[str]:

@@ -13,7 +13,7 @@ from node.requests.router import RequestRouter
 
 def select_in_store(session: Session, node: Node, request: SelectRequest) -> SelectAnswer:
     """Select without the node's index, unless sealed entries may add something: only the node can decrypt them."""
-    if request.plain:
+    if session.omits_sealed:
         return _read_plain(session, node, request)
     with open_reader(session.home) as ledger:
         has_sealed_entries = bool(up_to_date(session.home, ledger).sealed(0, 1))

@@ -21,6 +21,7 @@ from node.app.subjects.identity import Likeness, Subject, judge_match, mentions_
 from node.app.subjects.linked_records import LinkedRecord
 from node.app.subjects.other_names import follow_query, read_name_query
 from node.client import Node, running_node
+from node.requests.readings.access import Access
 from node.requests.watched_records import WatchedRecords
 from node.system.clock import mono_ns
 from node.text.i18n import _
@@ -56,7 +57,7 @@ class _OtherNamesWatch:
         self._node = node
         self._query = query
         self._subject = subject
-        self._watched = WatchedRecords(has_purpose=bool(session.purpose()))
+        self._watched = WatchedRecords(Access(has_purpose=bool(session.purpose())))
         self._said: set[str] = set()
         self._member_ids: set[bytes] = set()
         self._cursor = send(node, NewsRequest(since="1h", limit=1, plain=True))["cursor"]

@@ -50,7 +50,8 @@ class FormStart:
 def start_from_dossier(dossier: Dossier, type_name: str) -> FormStart:
     """Return the start of a seizure, alert or question about a subject, which is secret if all its records are.
 
-    A seizure is secret too if only sealed alerts have led to it, whatever else is on record.
+    A seizure is secret too if only sealed alerts have led to it, whatever else is on record. Every record starts with
+    the mark of a marked alert that wants the subject, even if that alert is masked.
     """
     texts = _subject_texts(type_name, [(dossier.subject.kind, dossier.subject.text)])
     rows = [judged.event.row for judged in dossier.events if judged.lead is None]
@@ -59,9 +60,10 @@ def start_from_dossier(dossier: Dossier, type_name: str) -> FormStart:
         rows = [row for row in rows if row.get("sealed") or row["marked"]]
     is_secret = bool(rows) and all(row.get("sealed") or row["marked"] for row in rows)
     is_sealed = is_secret and any(row.get("sealed") for row in rows)
-    if is_secret:
-        texts |= _strictest_handling_texts(rows)
-    return FormStart(texts, is_sealed, is_marked=is_secret, readers=senders)
+    wanting = [alert.row for alert in dossier.alerts if alert.row.get("wanted") == "wanted" and alert.row["marked"]]
+    if sources := [*(rows if is_secret else ()), *wanting]:
+        texts |= _strictest_handling_texts(sources)
+    return FormStart(texts, is_sealed, is_marked=bool(sources), readers=senders)
 
 
 def _subject_texts(type_name: str, subjects: Sequence[tuple[str, str]]) -> dict[str, Sequence[str]]:
@@ -109,7 +111,7 @@ def start_from_record(
     )
     start = replace(start, readers=list_senders(type_name, [record]))
     if record["type"] == "case":
-        return replace(start, case=record["id"], readers=[sender_name(record)])
+        return replace(start, case=record["id"])
     return start if is_exhibit else replace(start, source=record["id"])
 
 

@@ -14,7 +14,7 @@ from node.app.core.interaction import count_on, progress
 from node.app.core.session import Session
 from node.app.core.store import damage_notices
 from node.app.reading.doubts import claim_all_records
-from node.app.reading.reader import open_reading
+from node.app.reading.reader import ReadingNode, open_reading
 from node.app.records.empty_answer import explain_empty_figures, explain_empty_search
 from node.app.records.find import read_search
 from node.app.records.selection import (
@@ -71,6 +71,7 @@ def export_records(
     """
     session.memory.purpose_use.is_about_sealed |= sealed
     check_target(file)
+    own_session, session = session, session if sealed else session.without_sealed()
     export_format, source = FORMATS[format_], open_source(session)
     counted, omissions = export_format.counts_seizures, SealedOmissions()
     with open_reading(session) as node:
@@ -79,17 +80,19 @@ def export_records(
             selection, marked_left_out = select_by_id(session, node, only), 0
         else:
             in_store = source.selects_in_store
-            selection = select_records(session, node, words, counted=counted, plain=not sealed, in_store=in_store)
+            selection = select_records(session, node, words, counted=counted, in_store=in_store)
             marked_left_out = session.coverage.marked
             if not sealed:
-                omissions = count_sealed_omissions(session, node, words, counted=counted, in_store=in_store)
+                omissions = count_sealed_omissions(
+                    own_session, ReadingNode(own_session, node), words, counted=counted, in_store=in_store
+                )
         sealed_states = [*fetch_states(node, selection.sealed, session.purpose())]
         query_notices = warn_of_unfollowed_names(session, node, words) if only is None else []
         query = parse_query(words, wall_ms())
         has_type = {name: not counted and name in (query.types or (name,)) for name in ("seizure", "evidence")}
         custody = load_custody(session, node, [*selection.plain, *selection.sealed]) if has_type["evidence"] else {}
         if only is None and (counted or has_type["seizure"]):
-            query_notices += warn_of_sums(session, node, words, plain=not sealed, has_second_reports=not counted)
+            query_notices += warn_of_sums(session, node, words, has_second_reports=not counted)
     wants_retracted = any("retracted" in statuses.split(",") for statuses in query.statuses)
     retracted_ids: list[str] = []
     remarks, exercise = RowRemarks(), session.home.charter().exercise or ""
@@ -123,9 +126,8 @@ def export_records(
     notices += [*_describe_retracted(len(retracted_ids)), *query_notices]
     if words != query_text or (words and not table.records):
         notices.insert(0, query_notice(words, wall_ms()))
-    has_matches = selection.plain or selection.sealed or omissions.sealed or omissions.plain
-    if words and not has_matches:
-        notices += _explain_empty(session, words, counted=counted, sealed=sealed)
+    if words and not (selection.plain or selection.sealed or omissions.sealed or omissions.plain):
+        notices += _explain_empty(session, words, counted=counted)
     return TableExport(
         records=table.records,
         without_position=table.without_position,
@@ -142,11 +144,11 @@ def _describe_retracted(count: int) -> list[Notice]:
     return [Notice(text, _("to export those, search for status:retracted"))] if count else []
 
 
-def _explain_empty(session: Session, words: str, *, counted: bool, sealed: bool) -> list[Notice]:
+def _explain_empty(session: Session, words: str, *, counted: bool) -> list[Notice]:
     with open_reading(session) as node:
         if counted:
-            return explain_empty_figures(session, node, words, plain=not sealed)
-        return explain_empty_search(session, node, words, limit=MATCHES_MAX, earlier=False, plain=not sealed)
+            return explain_empty_figures(session, node, words)
+        return explain_empty_search(session, node, words, limit=MATCHES_MAX, earlier=False)
 
 
 def _describe_differences(omissions: SealedOmissions, alike: Sequence[str], *, has_sealed: bool) -> list[Notice]:

@@ -1,6 +1,7 @@
 """Loads the reports of one joint seizure, and says what an erasure would do to its figures (SPEC.md 10.2)."""
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Final
 
@@ -21,6 +22,7 @@ from node.text.labels import item_text
 from node.text.notices import Notice, notice_of
 from protocol import list_limits
 from protocol.codec import Value
+lazy from node.app.case_contents.total_notes import describe_second_reports
 
 type _Pair = tuple[bytes, bytes]
 _RELATIONS: Final = (SAME_EVENT, OTHER_EVENT)
@@ -104,6 +106,19 @@ def describe_figures(item_lists: Iterable[Value]) -> str:
             number = f"{(amount / GRAMS['kg'] if is_heavy else amount).normalize():f}"
             texts.append(item_text({"substance": drug, "amount": number, "unit": "kg" if is_heavy else unit}))
     return ", ".join(texts) or "–"
+
+
+def describe_joining(session: Session, records: Iterable[bytes], *, opens_key: bool) -> list[Notice]:
+    """Say what the figures lose, now that these reports are joined to others."""
+    pairs: dict[bytes, tuple[ShowAnswer, ShowAnswer]] = {}
+    session.memory.opened.clear()  # what was decrypted before lacks the new links
+    with suppress(HamkorError), session.node() as node, node.coverage.unchanged():  # they are signed in any case
+        for record in records:
+            linked = load_linked_reports(ReadingNode(session, node, opens_key=opens_key), record, session.purpose())
+            if record in linked.reports and (counted := linked.counted_for(record)):
+                seconds = (one for one in linked.group_of(record) if linked.reports[one].get("retracted") is None)
+                pairs |= {second: (linked.reports[second], linked.reports[counted]) for second in sorted(seconds)}
+    return describe_second_reports(pairs.values())
 
 
 def describe_splits(session: Session, rows: Sequence[ErasureAnswer]) -> list[Notice]:

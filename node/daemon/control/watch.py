@@ -15,6 +15,7 @@ from node.daemon.indexer.process import Indexing
 from node.requests.backend import Backend, SendItems, count_unopened, count_unsearched, merge_sealed_records
 from node.requests.core.rows import held_log_rows
 from node.requests.dispatch import fault_notes
+from node.requests.readings.access import Access
 from node.requests.watched_records import WatchedRecords
 from protocol.limits import SEQ_MAX
 
@@ -47,7 +48,7 @@ class MatchStream:
         self._request = WatchRequest.parse(raw_request)
         self._asked_search: Request = {**raw_request, "op": "find"}
         self._search: Request = self._asked_search  # without its purpose, while the disk has no room to log readings
-        self._watched = WatchedRecords(has_purpose=bool(self._request.why))
+        self._watched = WatchedRecords(Access.of(raw_request))
         self._unchecked: set[bytes] = set()  # watched records that may have changed
         self._basis = self._read_basis()
         self._plain = self._sealed = _Cursors()
@@ -101,7 +102,7 @@ class MatchStream:
         """Send the matches and changes since the last call. Return whether the index has advanced since then."""
         basis, arrived = self._read_basis(), self._node.desk.ledger.arrival()
         self._search = self._node.desk.disclosure.without_purpose_if_full(self._asked_search)
-        self._watched.has_purpose = bool(self._search.get("why"))
+        self._watched.access = Access.of(self._search)
         answer = await self._search_news(MATCHES_MAX)
         plain = self._plain.advance(answer["cursor"], answer["alerts_cursor"])
         sealed_cursor = answer.get("sealed_alerts_cursor", self._sealed.alerts)

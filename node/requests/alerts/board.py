@@ -40,7 +40,7 @@ class AlertBoard(BoardBuilder):
         elif request.settled_max is None:
             listing = self._list_newest("alert")
         else:
-            listing, lists = self._join_lists(self._list_open_first("alert", request, now_ms), request, now_ms)
+            listing, lists = self._join_lists(self._list_open_first("alert", request), request, now_ms)
         rows = [*self.alert_rows(self._sources.documents(listing.ids), now_ms, with_stops=True)]
         for row in rows:
             if row["id"] in lists:

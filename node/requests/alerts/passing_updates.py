@@ -11,6 +11,7 @@ from ledger.entries.ledger import Ledger
 from ledger.search.index import Hit
 from ledger.search.operations import step_operations
 from node.api.calls.search import FindRequest
+from node.requests.core.sources import Sources
 from protocol import list_limits
 from protocol.entry import EntryId
 lazy from ledger.search.sqlite.sqlite_index import SearchIndex
@@ -19,7 +20,7 @@ _BATCH_GROWTH: Final = 16
 
 
 def find_without_passing_updates(
-    index: SearchIndex, search: Callable[[int], list[Hit]], request: FindRequest
+    sources: Sources, search: Callable[[int], list[Hit]], request: FindRequest
 ) -> tuple[list[Hit], dict[str, list[str]]]:
     """Return the first hits of a search, and by the id of a hit the passing updates for which it stands."""
     hits = search(request.limit)
@@ -27,7 +28,7 @@ def find_without_passing_updates(
         return hits, {}
     longer_hits, count = hits, request.limit
     while True:
-        successors = _find_successors(index, longer_hits, has_purpose=bool(request.why))
+        successors = _find_successors(sources, longer_hits)
         if len(longer_hits) < count or len(longer_hits) - len(successors) >= request.limit:
             break
         count *= _BATCH_GROWTH
@@ -48,16 +49,16 @@ def find_without_passing_updates(
     return kept_hits, replaced_updates
 
 
-def _find_successors(index: SearchIndex, hits: Collection[Hit], *, has_purpose: bool) -> dict[EntryId, EntryId]:
+def _find_successors(sources: Sources, hits: Collection[Hit]) -> dict[EntryId, EntryId]:
     """Return the hits for which their successor can stand, since it matches alike and wants the same targets."""
     kinds = {hit.id: (hit.alike, hit.is_earlier) for hit in hits}
     return {
         record: update.successor
-        for record, update in index.passing_updates([*kinds]).items()
+        for record, update in sources.index.passing_updates([*kinds]).items()
         if kinds.get(update.successor) == kinds[record]
         and update.has_same_targets
         and update.has_only_routine_steps("sighting")
-        and (has_purpose or not update.is_marked)  # whether its targets have changed is content
+        and sources.access.allows(update.is_marked)  # whether its targets have changed is content
     }
 
 

@@ -8,7 +8,6 @@ from ledger.records.document import Document, fold_steps
 from ledger.records.withdrawals import is_withdrawn
 from ledger.search.alert_chain import AlertChains
 from ledger.search.marked_records import record_marks
-from ledger.search.open_work import AlarmCardReader
 from ledger.search.operations import step_operations
 from node.api.calls.alerts import (
     NewSeizureRow,
@@ -30,7 +29,7 @@ from protocol.entry import EntryId
 
 def list_signals(sources: Sources, request: SignalsRequest) -> SignalsAnswer:
     index = sources.index
-    reader = AlarmCardReader(request.unit, request.by, sources.clock(), has_purpose=bool(request.why))
+    reader = sources.duties.card_reader(request.unit, request.by)
     step_ids = index.alert_signals(reader, list_limits.CARD_ENTRIES)
     step_ids += index.urgent_answers(reader, list_limits.CARD_REQUESTS)
     step_ids += index.urgent_retractions(list_limits.CARD_REQUESTS)
@@ -38,7 +37,7 @@ def list_signals(sources: Sources, request: SignalsRequest) -> SignalsAnswer:
     if isinstance(sources.ledger, InMemory):  # such as a sealed comment on a plain alert
         step_ids += index.lone_signals(list_limits.CARD_REQUESTS)
     return {
-        "rows": _build_signal_rows(sources, _load_counting_steps(sources, step_ids), has_purpose=reader.has_purpose),
+        "rows": _build_signal_rows(sources, _load_counting_steps(sources, step_ids)),
         "requests": [record.hex() for record in index.urgent_requests(reader, list_limits.CARD_REQUESTS)],
         "sent": [record.hex() for record in index.sent_alerts(reader)],
         "node": (sources.me or b"").hex(),
@@ -52,9 +51,8 @@ def list_sightings(sources: Sources, request: SightingsRequest) -> SightingsAnsw
         step_ids = sources.index.latest_sightings(list_limits.LATEST_SIGHTINGS)
     steps = _load_counting_steps(sources, step_ids)
     documents = _with_lone_steps(sources, steps, _load_documents(sources, steps))
-    return {
-        "rows": [step for step in steps if (step["marked"] and not request.why) or not _is_taken_back(step, documents)]
-    }
+    allows = sources.access.allows
+    return {"rows": [step for step in steps if not (allows(step["marked"]) and _is_taken_back(step, documents))]}
 
 
 def _with_chains(sources: Sources, records: Sequence[bytes]) -> set[bytes]:
@@ -92,7 +90,7 @@ def _load_counting_steps(sources: Sources, step_ids: Iterable[EntryId]) -> list[
     return sorted(counting, key=lambda view: (-view["time_ms"], view["id"]))
 
 
-def _build_signal_rows(sources: Sources, steps: Sequence[EntryView], *, has_purpose: bool) -> list[SignalRow]:
+def _build_signal_rows(sources: Sources, steps: Sequence[EntryView]) -> list[SignalRow]:
     documents, chains = _load_documents(sources, steps), AlertChains(sources.ledger, sources.index)
     first_ids = {record: chains.find_first_alert(chains.outline_of(document)) for record, document in documents.items()}
     documents = _with_lone_steps(sources, steps, documents)
@@ -100,7 +98,7 @@ def _build_signal_rows(sources: Sources, steps: Sequence[EntryView], *, has_purp
     for step in steps:
         record = record_of_row(step)
         row: SignalRow = {**step, "first_alert": first_ids.get(record, record).hex()}
-        if step["marked"] and not has_purpose:  # which statement a step withdraws is its content
+        if not sources.access.allows(step["marked"]):  # which statement a step withdraws is its content
             rows.append(row)
         elif step["type"] == "withdraw":
             if (statement := _find_statement(sources, step, documents)) is not None:

@@ -72,9 +72,9 @@ def find_record(sources: Sources, about: str) -> EntryId | None:
     return EntryId(record_of_row(entry_row(sources.ledger, entry)))
 
 
-def consult(sources: Sources, request: ConsultRequest) -> int | SignatureWanted:
+def consult(sources: Sources, _request: ConsultRequest) -> int | SignatureWanted:
     """Log a reading by a command that reads the store itself."""
-    return cast("int | SignatureWanted", sources.disclosure.consult(request.as_map()))
+    return cast("int | SignatureWanted", sources.consult())
 
 
 def signed(sources: Sources, request: SignedRequest) -> SignedAnswer:

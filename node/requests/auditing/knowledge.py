@@ -13,7 +13,6 @@ from ledger.search.alert_outline import AlertOutline, earlier_alerts, relation_o
 from ledger.search.current import CurrentStates
 from ledger.search.language.person_comparison import Doubt, PersonDescription, PersonVerdict, Sameness, describe_person
 from ledger.search.operations import step_operations
-from ledger.search.query import parse_query
 from ledger.search.record_persons import find_person
 from ledger.search.sqlite.word_check import WordCheck
 from node.api.calls.auditing import AgencyKnowledge, KnowledgeAnswer, KnowledgeEvent, KnowledgeRequest, NamingRecord
@@ -65,7 +64,7 @@ def knowledge(sources: Sources, request: KnowledgeRequest) -> KnowledgeAnswer | 
     states = CurrentStates(sources.ledger, sources.index, sources.clock())
     for match in matches:
         row = _describe_record(match)
-        if row["type"] == "alert" and (request.why or not row["marked"]):
+        if _is_readable_alert(sources, match.view):
             row["by_chain"] = row["id"] in chained_ids
             _describe_alert(states, row, short_ids)
         answer["records"].append(row)
@@ -117,16 +116,13 @@ def _describe_record(match: _Match) -> NamingRecord:
 
 def _find_naming(sources: Sources, request: KnowledgeRequest, answer: KnowledgeAnswer) -> list[_Match]:
     """Return the records that match the request's words, and note in `answer` what was not searched."""
-    query = parse_query(request.words or "", sources.clock())
-    query = replace(query, marked=bool(request.why), is_name=request.is_name, with_doubtful=request.is_name)
+    query = replace(sources.parse(request.words or "")[0], is_name=request.is_name, with_doubtful=request.is_name)
     hits = sources.searched.find(query, sources.ledger.arrival() + 1, None, -1) if query.asks_content else []
     similar_ids = {hit.id.hex() for hit in hits if hit.alike}
     answer["similar"] = 0 if request.is_name else len(similar_ids)  # a name has many spellings, a number only one
     answer["closed"] = sources.reviews.closed()
-    answer["marked_left_out"], answer["searched"] = (
-        sources.searched.left_out(query),
-        sources.searched.looked_into(query),
-    )
+    counts = sources.searched.count_marked(query)
+    answer["marked_left_out"], answer["searched"] = counts["marked_left_out"], counts["searched"]
     entries = sources.ledger.entries_of(hit.id for hit in hits if request.is_name or not hit.alike)
     views = marked_views(sources, entries)
     person = describe_person(request.person or request.words or "")
@@ -176,11 +172,10 @@ def _find_linking(sources: Sources, request: KnowledgeRequest, answer: Knowledge
         return None
     linking = dict.fromkeys(source for source, _relation in sources.index.links_to(record))
     views = marked_views(sources, sources.ledger.entries_of({record: None} | linking))
-    if request.why:
-        answer["searched"] = sources.index.marked()
-    else:  # all but the record itself, since a smaller number would say which of them link to it
-        is_marked = any(view["marked"] and view["id"] == record.hex() and view["status"] == "ok" for view in views)
-        answer["marked_left_out"] = max(0, sources.index.marked() - is_marked)
+    # All but the record itself are left out, since a smaller number would say which of them link to it.
+    is_marked = any(view["marked"] and view["id"] == record.hex() and view["status"] == "ok" for view in views)
+    counts = sources.access.count_marked(sources.index.marked())
+    answer["marked_left_out"], answer["searched"] = max(0, counts["marked_left_out"] - is_marked), counts["searched"]
 
     def has_id(versions: Sequence[Mapping[str, Value]]) -> bool:
         return any(record.hex().encode() in encode(dict(fields)) for fields in versions)
@@ -189,7 +184,7 @@ def _find_linking(sources: Sources, request: KnowledgeRequest, answer: Knowledge
     for view in views:
         if view["id"] == record.hex():
             matches.append(_Match(view))
-        elif request.why or not view["marked"]:
+        elif sources.access.allows(view["marked"]):
             matches.append(_Match(view, _load_history(sources, view, has_id)))
     return matches
 
@@ -202,7 +197,7 @@ def _find_chained(sources: Sources, request: KnowledgeRequest, named: Sequence[E
     """
     ledger, index = sources.ledger, sources.index
     named_ids = {bytes.fromhex(view["id"]) for view in named}
-    readable_alerts = (view for view in named if _is_readable_alert(view, request))
+    readable_alerts = (view for view in named if _is_readable_alert(sources, view))
     chained_ids: set[bytes] = set()
     chains = AlertChains(ledger, index)
     for alert in filter(None, (chains.read_alert(bytes.fromhex(view["id"])) for view in readable_alerts)):
@@ -215,12 +210,11 @@ def _find_chained(sources: Sources, request: KnowledgeRequest, named: Sequence[E
             links = index.links_to(member.record)  # another agency's cancellation is not in the chain
             chained_ids.update(source for source, relation in links if relation in ("updates", "cancels"))
     views = marked_views(sources, ledger.entries_of(sorted(chained_ids - named_ids)))
-    return [view for view in views if _is_readable_alert(view, request)]
+    return [view for view in views if _is_readable_alert(sources, view)]
 
 
-def _is_readable_alert(view: EntryView, request: KnowledgeRequest) -> bool:
-    """Return whether this is an alert that the caller may read. A marked one needs a purpose."""
-    return view["type"] == "alert" and (bool(request.why) or not view["marked"])
+def _is_readable_alert(sources: Sources, view: EntryView) -> bool:
+    return view["type"] == "alert" and sources.access.allows(view["marked"])
 
 
 def _keep_later(chain: Sequence[AlertOutline], first_ids: AbstractSet[bytes]) -> list[AlertOutline]:

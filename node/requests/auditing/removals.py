@@ -41,7 +41,7 @@ def removed(sources: Sources, request: RemovedRequest) -> RemovedAnswer:
 
     def list_in_period() -> Iterator[_Removal]:
         nonlocal total
-        others = chain(_list_retracted(sources, marked=bool(request.why)), _list_void(ledger)) if request.all else ()
+        others = chain(_list_retracted(sources), _list_void(ledger)) if request.all else ()
         for removal in chain(_list_erased(ledger), others):
             if since_ms <= removal.time_ms < until_ms:
                 total += 1
@@ -54,8 +54,7 @@ def removed(sources: Sources, request: RemovedRequest) -> RemovedAnswer:
         "rows": rows,
         "total": total,
         "cursor": request.cursor + len(rows),
-        "marked_left_out": 0 if request.why else marked_count,
-        "searched": marked_count if request.why else 0,
+        **sources.access.count_marked(marked_count),
     }
 
 
@@ -82,11 +81,11 @@ def _list_erased(ledger: Ledger) -> Iterator[_Removal]:
             yield _Removal(entry, erasure_view["state"], sorted(by, key=lambda remover: remover["time_ms"] or 0))
 
 
-def _list_retracted(sources: Sources, *, marked: bool) -> Iterator[_Removal]:
+def _list_retracted(sources: Sources) -> Iterator[_Removal]:
     """Yield the retracted records, and the comments and files that were withdrawn from any record."""
     ledger = sources.ledger
     for _type, entry, document in sources.index.documents(ledger, sources.index.retracted()):
-        if (mark := document_mark(document)) and not marked:
+        if not sources.access.allows(mark := document_mark(document)):
             continue
         steps = {step.id: step for step in step_operations(ledger, sources.index.steps_of(entry.id))}
         if document.retracted is not None:

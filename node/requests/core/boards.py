@@ -55,17 +55,12 @@ class BoardBuilder:
         ids = self._projection.open_records(type_name, 0) if type_name == "evidence" else self.ids(type_name)
         return Listing(ids, len(ids))
 
-    def _list_open_first(
-        self,
-        type_name: str,
-        request: RfisRequest | AlertsRequest | CustodyRequest,
-        now_ms: int,
-    ) -> Listing:
+    def _list_open_first(self, type_name: str, request: RfisRequest | AlertsRequest | CustodyRequest) -> Listing:
         """Return all records of a type; of more than `settled_max`, the open ones and a few others."""
         total = self._projection.count_listed(type_name)
         if request.settled_max is None or total <= request.settled_max:
             return self._list_newest(type_name)
-        select = partial(self._projection.board, type_name, now_ms, has_purpose=bool(request.why))
+        select = partial(self._sources.duties.board, type_name)
         urgent, settled_ids = select(clamp_rows(request.open_max), clamp_rows(request.settled_max))
         urgent = self.with_followed(urgent, lambda most: select(most, 0)[0])
         urgent_ids = [record.id for record in sorted(urgent.records, key=lambda record: record.age)]

@@ -23,7 +23,6 @@ from node.requests.exhibits.exhibit_statements import (
     list_missing_steps,
     list_results,
 )
-from node.system.clock import wall_ms
 lazy from node.api.row_duties import holding_units, is_pending
 
 if TYPE_CHECKING:
@@ -56,7 +55,7 @@ class ExhibitBoard(BoardBuilder):
             ids = self._projection.list_examined()
             listing = Listing(ids, len(ids))
         else:
-            listing = self._list_open_first("evidence", request, wall_ms())
+            listing = self._list_open_first("evidence", request)
             ids = listing.ids
             if request.held_by is not None and listing.total > len(ids):
                 shortlist = self._projection.held(request.held_by, clamp_rows(request.open_max))

@@ -9,9 +9,9 @@ from ledger.records.causes import Status
 from ledger.search.marked_records import late_marks
 from node.api.arguments import Request
 from node.api.calls.changes import ChangedRecord, ChangesRequest, Page, Unchanged, Wanted, WantedRequest
-from node.api.calls.states import StateRow, StatesRequest
+from node.api.calls.states import StateRow
 from node.api.feed_cursor import is_same_place
-from node.api.request import Purpose, as_value
+from node.api.request import as_value, purpose_of
 from node.api.table import spec_of
 from node.requests.alerts.kept_list import ListedAlert
 from node.requests.backend import Backend
@@ -29,13 +29,13 @@ async def answer_changes(node: Backend, raw_request: Request) -> Value:
             name=repr(min(unknown_types)[:24]),
             type_names=", ".join(type_names()),
         )
-    reader = FeedReader(node, _purpose_of(request), request.types, limit=request.limit)
+    reader = FeedReader(node, purpose_of(raw_request), request.types, limit=request.limit)
     page, rows = await reader.read_page(request.since)
     has_more = page.is_full or node.desk.index.cursor() < node.desk.ledger.arrival()
     is_stuck = has_more and not rows and is_same_place(page.cursor, request.since)
     if is_stuck and (trouble := node.index_trouble()):
         raise IndexBehindError(trouble)  # asking for more would not help
-    _hide_without_purpose(node, request, rows)
+    node.desk.disclosure.mask(raw_request, rows)
     answer: Page = {
         "rows": [change_of(row) for row in rows],
         "cursor": page.cursor,
@@ -43,13 +43,13 @@ async def answer_changes(node: Backend, raw_request: Request) -> Value:
         "more": has_more,
         "not_heard": node.desk.absent(),
     }
-    return node.desk.disclose(raw_request, as_value(answer)) if request.why else as_value(answer)
+    return node.desk.disclosure.log(raw_request, as_value(answer))
 
 
 async def answer_wanted(node: Backend, raw_request: Request) -> Value:
     """Return `Wanted`, or the statement that its reader must sign first; or `Unchanged`, which is no reading."""
     request = WantedRequest.parse(raw_request)
-    reader = FeedReader(node, _purpose_of(request), ("alert",), unexpired=True)
+    reader = FeedReader(node, purpose_of(raw_request), ("alert",), unexpired=True)
     if request.since:
         changed = await reader.list_ids(request.since)
         if not changed.ids and not changed.is_reset:
@@ -75,7 +75,7 @@ async def answer_wanted(node: Backend, raw_request: Request) -> Value:
         page, rows = await reader.read_page(cursor)
         if page.is_reset:
             alerts.clear()
-        _hide_without_purpose(node, request, rows)
+        node.desk.disclosure.mask(raw_request, rows)
         kept |= {bytes.fromhex(row["id"]): ListedAlert.of(row) for row in rows}
         alerts |= {id_: kept[id_] for id_ in page.ids if id_ in kept}
         cursor = page.cursor
@@ -89,22 +89,10 @@ async def answer_wanted(node: Backend, raw_request: Request) -> Value:
         "cursor": cursor,
         "not_heard": node.desk.absent(),
     }
-    if not request.why:
-        return as_value(answer)
     # That a marked alert adds nothing to the list says something about it too, so the list is logged even then.
     marked = [alert for alert in alerts.values() if alert.is_marked]
     searched = {"searched": sum(not alert.is_sealed for alert in marked), "searched_sealed": len(marked)}
-    return node.desk.disclose(raw_request, as_value({**answer, **searched}))
-
-
-def _purpose_of(request: ChangesRequest | WantedRequest) -> Purpose:
-    return {"why": request.why} if request.why else {}
-
-
-def _hide_without_purpose(node: Backend, request: ChangesRequest | WantedRequest, rows: list[StateRow]) -> None:
-    """Mask the marked records in place, unless the request has a purpose."""
-    if not request.why:
-        node.desk.disclose({**request.as_map(), "op": StatesRequest.op}, as_value({"rows": rows}))
+    return node.desk.disclosure.log(raw_request, as_value({**answer, **searched}))
 
 
 def change_of(row: StateRow) -> ChangedRecord:

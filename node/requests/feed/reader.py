@@ -16,6 +16,7 @@ from node.api.table import spec_of
 from node.requests.alerts.kept_list import UNINDEXED_MAX
 from node.requests.backend import Backend, count_unopened, merge_sealed_records
 from node.requests.changed_ids import ChangedIds, ChangedIdsRequest
+from node.requests.readings.access import Access
 
 _ATTEMPTS: Final = 3
 
@@ -69,7 +70,8 @@ class FeedReader:
             rows += await self._read_states(ids[start : start + LIMIT_MAX])
         if not page.ids:
             return page, rows
-        finder = ChangeFinder(ledger, index, self._request("").selection())
+        first = self._request("")
+        finder = ChangeFinder(ledger, index, first.selection(Access.of(first.as_map())))
         position, progress = parse_cursor(page.cursor).plain, finder.progress()
         if position is None or progress.file != index_file or not finder.is_valid(position, progress):
             raise _index_is_behind()

@@ -1,7 +1,7 @@
-"""Answers the request for everything that is overdue. Marked records take part only with a purpose, as in a search."""
+"""Answers the request for everything that is overdue."""
 
 from ledger.search.marked_records import record_marks
-from ledger.search.overdue import list_overdue
+from ledger.search.overdue import TYPES_WITH_HIDDEN_DUTIES
 from node.api.calls.overdue import OverdueAnswer, OverdueRequest
 from node.api.calls.states import StateRow
 from node.requests.core.rows import clamp_rows
@@ -10,22 +10,20 @@ from node.requests.records.state_rows import state_row
 
 
 def overdue(sources: Sources, request: OverdueRequest) -> OverdueAnswer:
-    records, marked_count = list_overdue(sources.ledger, sources.index, sources.clock()), sources.index.marked()
-    if marked_count and not request.why:
-        marks = record_marks(sources.ledger, sources.index, [overdue.record for overdue in records])
-        records = [overdue for overdue in records if not marks[overdue.record]]
-    listed = {overdue.record: overdue for overdue in records[: clamp_rows(request.limit)]}
-    states, rows = sources.current_states(marked=bool(request.why)), list[StateRow]()
+    duties, limit = sources.duties.overdue(), clamp_rows(request.limit)
+    listed = {duty.record: duty for duty in duties[:limit]}
+    states, rows = sources.current_states(), list[StateRow]()
     for entry, state in states.with_entries(listed):
-        _record, why, since_ms, owed_by = listed[entry.id]
+        duty = listed[entry.id]
         rows.append(state_row(states, state, entry))
-        rows[-1]["overdue"] = {"why": why, "since_ms": since_ms, "owed_by": [*owed_by]}
+        rows[-1]["overdue"] = {"why": duty.why, "since_ms": duty.since_ms, "owed_by": [*duty.owed_by]}
+    marks = record_marks(sources.ledger, sources.index, [duty.record for duty in duties if not duty.is_public])
     return {
         "rows": rows,
-        "total": len(records),
-        "marked_left_out": 0 if request.why else marked_count,
+        "total": len(duties),
         "closed": sources.reviews.closed(()),
-        "searched": marked_count if request.why else 0,
+        "counted": [record for record, mark in marks.items() if mark],
+        **sources.access.count_marked(sum(map(sources.index.marked, TYPES_WITH_HIDDEN_DUTIES))),
     }
 
 

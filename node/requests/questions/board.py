@@ -40,7 +40,7 @@ class QuestionBoard(BoardBuilder):
             ids = [record.id for record in unanswered.records]
             listing = Listing(ids, len(ids) + unanswered.unlisted)
         else:
-            listing = self._list_open_first("rfi", request, now_ms)
+            listing = self._list_open_first("rfi", request)
         rows = [*self.request_rows(self._sources.documents(listing.ids[:rows_max]), now_ms)]
         if request.due:
             rows = sorted((row for row in rows if row["open"]), key=lambda row: row["due_ms"] or 0)

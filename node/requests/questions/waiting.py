@@ -61,14 +61,13 @@ def _add_messages(
     sources: Sources, request: WaitingRequest, type_name: str, incoming: list[WaitingRow], outgoing: list[WaitingRow]
 ) -> tuple[int, int]:
     """Add the rows of the open alerts or questions to the two lists. Return how many more belong in each."""
-    unit, boards, index = request.unit, BoardBuilder(sources), sources.index
-    now_ms, has_purpose = sources.clock(), bool(request.why)
+    unit, boards, duties, now_ms = request.unit, BoardBuilder(sources), sources.duties, sources.clock()
     own_keys = [] if request.by is None else [request.by]
     owed_max, own_max = clamp_rows(request.owed_max), clamp_rows(request.own_max)
     # A screen gets one row for all the rows of a wanted list.
     joins_lists = type_name == "alert" and request.owed_max is not None
-    select_owed = partial(index.owed, type_name, unit, now_ms, has_purpose=has_purpose, with_lists=not joins_lists)
-    select_awaited = partial(index.awaited, type_name, unit, own_keys, now_ms, has_purpose=has_purpose)
+    select_owed = partial(duties.owed, type_name, unit, with_lists=not joins_lists)
+    select_awaited = partial(duties.awaited, type_name, unit, own_keys)
     to_answer = boards.with_followed(select_owed(owed_max), select_owed)
     awaited = boards.with_followed(select_awaited(own_max), select_awaited)
     build_rows = AlertBoard(sources).alert_rows if type_name == "alert" else QuestionBoard(sources).request_rows
@@ -112,7 +111,7 @@ def _list_meant_for_caller(sources: Sources, request: WaitingRequest, most: int)
     if caller is None:
         return []
     is_own_name = partial(is_called, authority, caller, fold=fold)
-    return sources.index.owed_by_name(request.unit, is_own_name, most, has_purpose=bool(request.why))
+    return sources.duties.owed_by_name(request.unit, is_own_name, most)
 
 
 def _add_recent_alerts(
@@ -150,10 +149,7 @@ def _add_exhibits(
     boards, unlisted_count = ExhibitBoard(sources), 0
     exhibit_row = partial(boards.exhibit_row, receivers=boards.receivers(), caller=request.by)
     if request.exhibits:
-        with_marked = bool(request.why) or request.own_max is None  # who holds a marked one is part of its content
-        holdings, unlisted_count = sources.index.held(
-            request.unit, clamp_rows(request.own_max), with_marked=with_marked
-        )
+        holdings, unlisted_count = sources.duties.held(request.unit, request.own_max)
         exhibits = map(exhibit_row, sources.documents([record.id for record in holdings]))
         outgoing += [exhibit for exhibit in exhibits if exhibit["marked"] or is_held_by(exhibit, request.unit)]
         outgoing += [
@@ -167,7 +163,7 @@ def _add_exhibits(
         if have_name_in_common(list_called_names(sources.ledger, to), request.given)
     ]
     for exhibit in map(exhibit_row, sources.documents(sources.index.given_to(receivers))):
-        may_be_listed = request.why or not exhibit["marked"]  # and so is to whom it was given
+        may_be_listed = sources.access.allows(exhibit["marked"])  # to whom it was given is part of its content
         if may_be_listed and pending_gives_to(exhibit, request.given) and exhibit not in outgoing:
             incoming.append(exhibit)
     return unlisted_count

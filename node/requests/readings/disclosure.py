@@ -18,6 +18,7 @@ from ledger.entries.ledger import Ledger
 from ledger.search.marked_records import late_marks
 from node.api.arguments import Request, ids_in
 from node.api.masking import content_rows, drop_links, hide_or_collect, pop_counted_records, record_id_of
+from node.api.request import as_value
 from node.api.signed_reading import check_purpose
 from node.api.table import spec_of
 from node.requests.readings.journal import ReadingJournal
@@ -30,6 +31,7 @@ from protocol.entry import EntryId
 from protocol.limits import CONSULTED_MAX
 lazy from ledger.search.language.ids_in_text import find_ids
 lazy from ledger.search.sqlite.sqlite_index import SearchIndex
+lazy from node.api.calls.states import StateRow, StatesRequest
 
 _READING_CHARS_MAX: Final = 64
 _MAY_HAVE_ID: Final = re.compile("[0-9a-fA-F]{7}")
@@ -127,6 +129,18 @@ class Disclosure:
             if not (read_records := read_records - linked_records):
                 return answer
         return self._log_answer(request, answer, read_records, own=not plain_searched)
+
+    def mask(self, request: Request, rows: Sequence[StateRow]) -> None:
+        """Do the first half of `disclose` for an answer that is made from these rows: hide what its reader lacks."""
+        if not request.get("why"):
+            self.disclose({**request, "op": StatesRequest.op}, as_value({"rows": rows}))
+
+    def log(self, request: Request, answer: Value) -> Value:
+        """Do the second half, for the answer that was made from the rows which `mask` has left."""
+        if request.get("why"):
+            return self.disclose(request, answer)
+        _take_search_counts(request, answer)
+        return answer
 
     def _log_answer(self, request: Request, answer: Value, records: set[EntryId], *, own: bool) -> Value:
         """Do as `note` does for the marked records that an answer shows, or for a search that shows none."""

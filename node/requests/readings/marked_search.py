@@ -5,28 +5,28 @@ without a purpose, marked records match only by their public facts and are not c
 are. A view of the past also hides the records that were marked since.
 """
 
-from collections.abc import Callable, Collection, Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Container, Iterable, Mapping, Sequence
 from copy import copy
 from dataclasses import replace
 from decimal import Decimal
+from functools import partial
 from itertools import islice
-from typing import Any, Final
+from typing import Final, cast
 
 from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Ledger
-from ledger.records.document import Document
-from ledger.records.handling import document_mark
-from ledger.records.seized_items import sum_by_drug, without_calculated_mass
 from ledger.records.view import short_id
 from ledger.search.analysed_values import SeizedItem, SubjectMention
 from ledger.search.case_state import with_handed_over
-from ledger.search.index import Hit, MatchKind, PlacedMatch, Total
+from ledger.search.disagreements import ReportDifferences, compare_reports, find_conflicts
+from ledger.search.index import Hit, MatchKind, PlacedMatch, SeizureReport, Total
 from ledger.search.likeness import OTHER_EVENT, SAME_EVENT, SeizureFacts, find_alike_pairs
 from ledger.search.marked_records import record_marks
 from ledger.search.matches import MIXED, PRESENT, DocumentReader, NameVerdict, judge_matches, without_mixed_names
 from ledger.search.overdue import with_overdue
 from ledger.search.query import Query
 from node.requests.elsewhere import Elsewhere
+from node.requests.readings.access import Access, MarkedCounts
 from protocol.body import parse_step
 from protocol.codec import Value
 from protocol.entry import EntryId
@@ -40,7 +40,7 @@ type Authors = frozenset[bytes] | None
 
 
 class Searched:
-    """Searches one ledger. A query's `marked` says whether a purpose was given.
+    """Searches one ledger for one reader. No query can ask for more than `access` allows.
 
     `now_ms` is the clock for queries. In a view of the past, `marks` looks up the marks that records have today.
     """
@@ -53,12 +53,20 @@ class Searched:
         # In an index of sealed records: returns the report that counts for each one that is joined to another index.
         self.elsewhere: Callable[[bool], Mapping[bytes, bytes]] = lambda _: {}
         self.outside = Elsewhere()
+        self.access = Access()
 
-    def with_outside(self, outside: Elsewhere) -> "Searched":
+    def bind(self, access: Access, outside: Elsewhere) -> "Searched":
         """Return a copy for one request, which also uses what other indexes know of these records."""
         searched = copy(self)
-        searched.outside, searched.elsewhere = outside, lambda marked: {**self.elsewhere(marked), **outside.counted_as}
+        searched.access, searched.outside = access, outside
         return searched
+
+    def counted_elsewhere(self) -> Mapping[bytes, bytes]:
+        """Return the report that counts for each one that is joined to a report in another index."""
+        return {**self.elsewhere(self.access.has_purpose), **self.outside.counted_as}
+
+    def _restrict(self, query: Query) -> Query:
+        return query if query.marked == self.access.has_purpose else replace(query, marked=self.access.has_purpose)
 
     def find(
         self, query: Query, limit: int, authors: Authors, after: int, read: DocumentReader | None = None
@@ -98,7 +106,7 @@ class Searched:
 
     def _complete(self, query: Query) -> Query:
         """Return a query with what the index cannot know by itself."""
-        query = with_handed_over(self._ledger, self._search, self.outside.apply(query))
+        query = with_handed_over(self._ledger, self._search, self.outside.apply(self._restrict(query)))
         return with_overdue(self._ledger, self._search, query, self._now_ms())
 
     def _may_hide(self, query: Query) -> bool:
@@ -127,22 +135,26 @@ class Searched:
             hidden | marked_since | {step for step, record in steps.items() if marks[record] or record in marked_since}
         )
 
-    def left_out(self, query: Query) -> int:
-        """Return how many marked records a search did not look into."""
-        return self._search.marked() if query.asks_content and not query.marked else 0
-
-    def looked_into(self, query: Query) -> int:
-        """Return how many marked records' content a search covered. In a view of the past, that is at least 1."""
-        if not query.asks_content or not query.marked:
-            return 0
-        return self._search.marked() or int(self._marks is not None)
+    def count_marked(self, query: Query) -> MarkedCounts:
+        """Return how many marked records a search has looked into, or left out."""
+        count = self._search.marked() if query.asks_content else 0
+        if query.asks_content and self._marks is not None and self.access.has_purpose:
+            count = max(count, 1)  # in a view of the past, any record may have been marked since
+        return self.access.count_marked(count)
 
     def stats(
-        self, query: Query, by: str, authors: Authors, *, twins: bool = False, also_by: Collection[str] = ()
+        self,
+        query: Query,
+        by: str,
+        authors: Authors,
+        *,
+        twins: bool = False,
+        also_by: Collection[str] = (),
+        fields: Collection[str] = (),
     ) -> dict[str, Value]:
         """Return the statistics, with a further table for each grouping in `also_by`.
 
-        "counted" lists the marked records in them, for the reading log and not for the caller.
+        The caller groups them by `fields` too. "counted" lists the marked records in them, for the log of readings.
         """
         search, now_ms = self._search, self._now_ms()
         query = self._for_seizures(query, authors)
@@ -159,8 +171,13 @@ class Searched:
             comparison = {"alike": self._shorten_pairs(self.alike(query, authors, hidden)), "compared": 0}
             comparison["repeated"] = [record.hex() for record in sorted(repeated)]
             pairs = [(record, doubles.counted_as[record]) for record in sorted(doubles.to_compare)]
-            comparison["uncounted"], differing, counted = self._compare_items(pairs, query)
-            comparison["differing"] = [*differing, *self._find_conflicts(query, authors, {*hidden, *repeated})]
+            reports = compare_reports(self._ledger, search, pairs, query.substances)
+            conflicts = self._find_conflicts(query, authors, hidden, fields)
+            comparison["uncounted"], comparison["conflicts"] = reports.uncounted, conflicts.moving
+            comparison["differing"], counted = (
+                reports.differing + conflicts.differing,
+                reports.marked | conflicts.marked,
+            )
             comparison["uncompared"] = len(repeated & elsewhere)
         groupings = {by, *also_by, *(["credit"] if "agency" in (by, *also_by) else [])}
         totals = search.totals_by(groupings, query, now_ms=now_ms, authors=authors, hidden=hidden)
@@ -182,10 +199,9 @@ class Searched:
             "same": len(repeated),
             "possibly": self._shorten_pairs(possible),
             **comparison,
-            "marked_left_out": 0 if query.marked else marked_count,
+            **cast("dict[str, Value]", self.access.count_marked(marked_count)),
             "counted": list(sorted(counted)),  # noqa: C413  # `list` gives the type that `Value` needs
             "erased": self._ledger.erased_records(),
-            "searched": marked_count if query.marked else 0,
         }
 
     def heaviest(self, query: Query, most: int, authors: Authors) -> list[PlacedMatch]:
@@ -199,19 +215,25 @@ class Searched:
         search, now_ms, query = self._search, self._now_ms(), self._for_seizures(query, authors)
         return search.seized_items(query, now_ms=now_ms, authors=authors, hidden=self._find_hidden_seizures(query)[2])
 
-    def mentions(self, kind: str, records: Container[bytes], *, marked: bool) -> list[SubjectMention]:
-        """Return the plates, phones or persons in some records; in the marked ones only with `marked`."""
+    def mentions(self, kind: str, records: Container[bytes]) -> list[SubjectMention]:
+        """Return the plates, phones or persons in those of some records that the reader may read."""
         mentions = [mention for mention in self._search.mentions(kind) if mention.record in records]
         if marked_since := self._marked_by_now([mention.record for mention in mentions] if self._marks else []):
             mentions = [row._replace(is_marked=row.is_marked or row.record in marked_since) for row in mentions]
-        return mentions if marked else [mention for mention in mentions if not mention.is_marked]
+        return [mention for mention in mentions if self.access.allows(mention.is_marked)]
 
-    def counted_as(self, *, marked: bool) -> dict[bytes, bytes]:
+    def counted_as(self) -> dict[bytes, bytes]:
         """Return the report that counts in place of each second report of a seizure."""
-        return {
-            **self._search.doubles(Query(marked=marked), now_ms=self._now_ms()).counted_as,
-            **self.elsewhere(marked),
-        }
+        doubles = self._search.doubles(self._restrict(Query()), now_ms=self._now_ms())
+        return {**doubles.counted_as, **self.counted_elsewhere()}
+
+    def list_marked_seizures(self, query: Query, authors: Authors = None) -> list[EntryId]:
+        """Return the marked seizures that a query selects for this reader, whose reading must be logged."""
+        return self._search.counted(query, now_ms=self._now_ms(), authors=authors) if self.access.has_purpose else []
+
+    def load_reports(self, records: Iterable[bytes]) -> dict[bytes, SeizureReport]:
+        """Return those of these records that are seizures which the reader may read."""
+        return self._search.seizure_reports(records, marked=self.access.has_purpose, ledger=self._ledger)
 
     def select_seizures(self, query: Query, authors: Authors) -> list[EntryId]:
         """Return the ids of the seizures that a query for statistics selects, including second reports."""
@@ -231,7 +253,8 @@ class Searched:
 
     def _for_seizures(self, query: Query, authors: Authors) -> Query:
         """Return a query as statistics apply it."""
-        query = without_mixed_names(self._ledger, self._search, self.outside.apply(query), self._now_ms(), authors)
+        query = self.outside.apply(self._restrict(query))
+        query = without_mixed_names(self._ledger, self._search, query, self._now_ms(), authors)
         query = with_overdue(self._ledger, self._search, query, self._now_ms())
         return replace(query, excluded=query.excluded - {step.record.id for step in query.matched_steps})
 
@@ -239,57 +262,27 @@ class Searched:
         """Return those marked since a view of the past, those that count in another ledger, and all that are absent."""
         is_past = self._marks is not None
         all_seizures = self._search.counted(Query(), now_ms=self._now_ms(), marked_only=False) if is_past else []
-        marked_since, elsewhere = self._marked_by_now(all_seizures), frozenset(self.elsewhere(query.marked))
+        marked_since, elsewhere = self._marked_by_now(all_seizures), frozenset(self.counted_elsewhere())
         return marked_since, elsewhere, elsewhere if query.marked else marked_since | elsewhere
 
-    def _compare_items(self, pairs: Sequence[Pair], query: Query) -> tuple[list[Value], list[Value], set[EntryId]]:
-        """Return the drugs that only a second report names, those whose amounts differ, and the marked reports read.
-
-        Each pair is (the second report, the report that is counted).
-        """
-        ids = {record for pair in pairs for record in pair}
-        reports = {bytes(report.record): report for _, _, report in self._search.documents(self._ledger, ids)}
-        rows: list[Value] = []
-        differing: list[Value] = []
-        for second, first in (pair for pair in pairs if reports.keys() >= set(pair)):
-            counted_items = list_seized_items(reports[first])
-            if amounts := compare_amounts(list_seized_items(reports[second], query.substances), counted_items):
-                differing.append({**self._name_pair(second, first), **amounts})
-            counted_substances = [seized.get("substance") for seized in counted_items]
-            items: list[Value] = [
-                {**seized}
-                for seized in list_seized_items(reports[second], query.substances)
-                if seized.get("substance") not in counted_substances
-            ]
-            if items:
-                rows.append({**self._name_pair(second, first), "agency": reports[first].agency, "items": items})
-        return rows, differing, {report.record for report in reports.values() if document_mark(report)}
-
-    def _find_conflicts(self, query: Query, authors: Authors, left_out: Collection[bytes]) -> Iterator[Value]:
-        """Yield the amounts in conflict with those that the counted seizures have in the figures."""
-        search = self._search
-        unsettled = {
-            bytes(listed.record) for listed in search.listed("seizure", unsettled=True) if "conflict" in listed.status
-        }
-        in_conflict = replace(query, statuses=(*query.statuses, "conflict"))
-        selected = (
-            search.counted(in_conflict, now_ms=self._now_ms(), authors=authors, marked_only=False) if unsettled else ()
-        )
-        records = sorted(record for record in unsettled.intersection(selected) if record not in left_out)
-        for _type, _entry, report in list(search.documents(self._ledger, records)):
-            counted_items = list_seized_items(report, query.substances)
-            for version in report.conflicts().get("items", ()):
-                items = _describe_items(version.value, query.substances)
-                if amounts := compare_amounts(items, counted_items, needs_both=False):
-                    yield {**self._name_pair(report.record, report.record), **amounts}
-
-    def _name_pair(self, report: bytes, counted: bytes) -> dict[str, Value]:
-        return {"report": short_id(self._ledger, report), "counted": short_id(self._ledger, counted)}
+    def _find_conflicts(
+        self, query: Query, authors: Authors, left_out: Collection[bytes], fields: Collection[str]
+    ) -> ReportDifferences:
+        """Return the conflicts of the seizures that are in the figures, or would be by another side of a conflict."""
+        listed = self._search.listed("seizure", unsettled=True)
+        unsettled = {bytes(row.record) for row in listed if "conflict" in row.status}
+        anywhere = replace(query, statuses=(*query.statuses, "conflict"), since_ms=None, until_ms=None, regions=())
+        select = partial(self._search.counted, now_ms=self._now_ms(), authors=authors, marked_only=False)
+        records = sorted(unsettled.intersection(select(anywhere)).difference(left_out)) if unsettled else []
+        if records:
+            seconds = self._search.doubles(anywhere, now_ms=self._now_ms(), authors=authors, hidden=left_out).counted_as
+            records = [record for record in records if record not in seconds]
+        return find_conflicts(self._ledger, [*self._search.documents(self._ledger, records)], query, fields)
 
     def alike(self, query: Query, authors: Authors, hidden: Collection[bytes] = ()) -> list[Pair]:
         """Return the unlinked pairs of counted seizures that look like one."""
         search, now_ms = self._search, self._now_ms()
-        reports = search.possibly_alike(query, now_ms=now_ms, authors=authors, hidden=hidden)
+        reports = search.possibly_alike(self._restrict(query), now_ms=now_ms, authors=authors, hidden=hidden)
         records = [report.record for report in reports]
         answered = [*search.said_same(SAME_EVENT, records), *self._find_denied_pairs(records)]
         return find_alike_pairs(reports, answered)
@@ -344,32 +337,3 @@ def _to_judge(query: Query, ids: Iterable[EntryId], hidden: Collection[EntryId])
     """Return the matches that may only mix two names. One whose sealed step has all the words does not."""
     stepped = {step.record.id for step in query.matched_steps}
     return [id_ for id_ in ids if id_ not in hidden and id_ not in stepped]
-
-
-def list_seized_items(seizure: Document, substances: Collection[str] = ()) -> list[dict[str, Any]]:
-    """Return the substance, amount and unit of each item of a seizure, or of those with one of these substances."""
-    return _describe_items(seizure.fields().get("items"), substances)
-
-
-def _describe_items(items: Value, substances: Collection[str]) -> list[dict[str, Any]]:
-    """Do `list_seized_items` for the value of the field. A mass that a person has stated is included."""
-    if not isinstance(items, list):
-        return []
-    stated = (without_calculated_mass(seized) for seized in items if isinstance(seized, dict))
-    selected = (seized for seized in stated if not substances or seized.get("substance") in substances)
-    parts = ("substance", "amount", "unit", "mass_g")
-    return [{part: str(seized[part]) for part in parts if part in seized} for seized in selected]
-
-
-def compare_amounts(
-    items: Sequence[dict[str, Any]], counted_items: Sequence[dict[str, Any]], *, needs_both: bool = True
-) -> dict[str, Any]:
-    """Return "items" and "counted_items" of the drugs whose totals differ, or {} if none do.
-
-    With `needs_both`, a drug that only one side names is no difference.
-    """
-    sums, counted_sums = sum_by_drug(items), sum_by_drug(counted_items)
-    drugs = sums.keys() & counted_sums.keys() if needs_both else sums.keys() | counted_sums.keys()
-    differing = {drug for drug in drugs if sums.get(drug) != counted_sums.get(drug)}
-    sides = {"items": items, "counted_items": counted_items} if differing else {}
-    return {name: [drug for drug in side if str(drug.get("substance")) in differing] for name, side in sides.items()}

@@ -65,7 +65,7 @@ def show(sources: Sources, request: records.ShowRequest) -> records.ShowAnswer |
     else:
         row, document = entry_row(ledger, entry), stored[1]
         steps = order_steps(ledger, sources.index, row["type"], document, steps)
-        states = sources.current_states(marked=bool(request.why))
+        states = sources.current_states()
         state = states.of_document(row["type"], document)
         answer = {
             **row,
@@ -172,8 +172,7 @@ def targets(sources: Sources, request: records.TargetsRequest) -> records.Target
 
 
 def attached(sources: Sources, request: records.AttachedRequest) -> records.AttachedAnswer:
-    steps = ((record, step_operations(sources.ledger, sources.index.steps_of(record))) for record in request.records)
-    return {"rows": [{"id": record.hex()} for record, own in steps if any(step.step == "attach" for step in own)]}
+    return {"rows": [{"id": record.hex()} for record in sources.index.with_remarks_or_files(request.records)]}
 
 
 def _describe_target(

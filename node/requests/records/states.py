@@ -15,7 +15,7 @@ def states(sources: Sources, request: StatesRequest) -> StatesAnswer:
     records = list(dict.fromkeys(request.records))
     if isinstance(ledger, InMemory):  # the plain answer has the others
         records = [record for record in records if ledger.opened(record) is not None]
-    current = sources.current_states(marked=bool(request.why))
+    current = sources.current_states()
     rows = [state_row(current, state, entry) for entry, state in current.with_entries(records)]
     if request.with_arrivals:
         for row in rows:

@@ -11,6 +11,7 @@ from typing import Any, Final, cast
 
 from ledger.entries.in_memory import InMemory
 from ledger.records.view import short_id
+from ledger.search.disagreements import compare_amounts, list_uncounted
 from ledger.search.index import SeizureReport
 from ledger.search.likeness import OTHER_EVENT, SAME_EVENT, day_number, find_alike_pairs, read_facts, select_alike
 from ledger.search.marked_records import record_marks
@@ -26,10 +27,9 @@ from node.api.calls.seizures import (
     StatsAnswer,
     UncountedItems,
 )
-from node.api.request import Purpose
+from node.api.request import purpose_of
 from node.api.table import Joins, spec_of
 from node.requests.core.sources import Sources
-from node.requests.readings.marked_search import compare_amounts
 from node.requests.search import seizures
 from node.requests.search.same_event import InPlain, read_same
 from protocol.codec import Value
@@ -47,8 +47,7 @@ class JointSeizures:
 
     def __init__(self, sources: Sources, below: Below, question: Request, may_be_named: Callable[[], bool]) -> None:
         self._sources, self._below, self._question, self._may_be_named = sources, below, question, may_be_named
-        self._purpose = cast("Purpose", {name: question[name] for name in ("why", "command") if question.get(name)})
-        self.has_purpose = bool(question.get("why"))
+        self._purpose, self.access = purpose_of(question), sources.access
         joins = spec_of(question.get("op")).joins
         self._named_reports = ids_in(question, "records") if Joins.LINKED_REPORTS in joins else []
         selects_seizures = bool(joins & (Joins.JOINT_SEIZURES | Joins.LINKED_REPORTS))
@@ -146,9 +145,8 @@ class JointSeizures:
         rows = [self._rows[record] for record in (second, counted) if "items" in self._rows.get(record, {})]
         if len(rows) < 2:
             return None
-        names = [item.get("substance") for item in rows[1]["items"]]
         report, counted_report = self._shorten([(second, counted)])[0]
-        items = [item for item in rows[0]["items"] if item.get("substance") not in names]
+        items = list_uncounted(rows[0]["items"], rows[1]["items"])
         return {"report": report, "counted": counted_report, "agency": rows[1]["agency"], "items": items}
 
     def _find_denied(self) -> set[_Pair]:
@@ -213,7 +211,7 @@ class JointSeizures:
     def _describe_own(self, records: Iterable[bytes]) -> dict[bytes, SameSeizureRow]:
         """Return the rows of those of the records that are seizures in this index, each with the links on it."""
         ledger, index = self._sources.ledger, self._sources.index
-        reports = index.seizure_reports(records, marked=self.has_purpose, ledger=ledger)
+        reports = self._sources.searched.load_reports(records)
         marks = record_marks(ledger, index, reports)
 
         def links_from(record: bytes, relation: str) -> list[list[Value]]:

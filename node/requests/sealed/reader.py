@@ -42,7 +42,7 @@ from ledger.entries.rows import StoredEntry, stretches
 from ledger.search.sqlite.index_rows import SEALING
 from node.api.calls.sealed import UnreadForAnswer
 from node.api.request import as_value
-from node.api.table import Joins, spec_of
+from node.api.table import Joins, spec_of, spec_of_question
 from node.requests.core.rows import author_row
 from node.requests.sealed.index import DecryptedIndex, DecryptionKeys
 from node.requests.sealed.key_reports import (
@@ -109,6 +109,7 @@ class SealedReader:
     def _restart_scan(self) -> None:
         self._cursor = 0  # the first arrival that has not been read yet
         self._sealed_count = 0
+        self._by_nodes: set[EntryId] = set()  # the sealed entries that nodes have signed: readings and receipts
         self._defining_entries: dict[Space, DefiningEntry] = {}
         self._undecrypted: dict[tuple[Space, bytes], dict[EntryId, int]] = defaultdict(dict)  # arrivals, by key
         self._withheld: list[int] = []  # arrivals of the entries whose bodies are not here
@@ -208,6 +209,8 @@ class SealedReader:
         """
         for row in rows:
             self._sealed_count += row.kind == "sealed"
+            if row.kind == "sealed" and catalogue.people.authority.is_or_was_node(row.key):
+                self._by_nodes.add(row.id)
             if row.body is None:
                 self._withheld.append(row.arrival)
             elif row.kind == "sealed" and (self._index is None or row.id not in self._index.records.items):
@@ -301,6 +304,14 @@ class SealedReader:
         hits = sum(len(arrivals) for (space, _), arrivals in self._undecrypted.items() if self._is_for_hits(space))
         return self._sealed_count - hits - (len(self._index.records.items) if self._index is not None else 0)
 
+    def _count_unread_for(self, question: Mapping[str, Value] | None) -> int:
+        """Count the entries that cannot be decrypted here, and that could change the answer to a question."""
+        count = self.unread - len(self._decryptable)
+        if question is None or spec_of_question(question.get("op")).lists_node_entries:
+            return count
+        groups = (ids for (space, _), ids in self._undecrypted.items() if not self._is_for_hits(space))
+        return count - sum(len(ids.keys() & self._by_nodes) for ids in groups)
+
     def _is_for_hits(self, space: Space) -> bool:
         return self._catalogue is not None and is_for_hits(self._catalogue.definitions.get(space))
 
@@ -310,7 +321,7 @@ class SealedReader:
         progress, opened_count = self._index.progress(), self._index.ledger.arrival()
         sealed_result: dict[str, Value] = {
             "answer": None,
-            "unread": self.unread - len(self._decryptable),
+            "unread": self._count_unread_for(question),
             "missing": self._count_unopened() + progress.missing(opened_count),
             "skimmed": progress.missing(progress.skimmed),
         }
@@ -393,6 +404,10 @@ class SealedReader:
         """Return the arrivals of the entries that are not decrypted here and that `key` may decrypt, in order."""
         return sorted(self._unread_for(key))
 
+    def may_have_records_for(self, key: PublicKey) -> bool:
+        """Return whether a person has signed any of the entries in `unread_for`. Nodes sign no records."""
+        return any(not unread.keys() <= self._by_nodes for _, _, unread in self._undecrypted_for(key))
+
     def _unread_for(self, key: PublicKey) -> Iterator[int]:
         return chain.from_iterable(arrivals.values() for _, _, arrivals in self._undecrypted_for(key))
 
@@ -410,6 +425,7 @@ class SealedReader:
         answer: UnreadForAnswer = {
             "arrivals": [*arrivals],
             "count": sum(len(unread) for _, _, unread in self._undecrypted_for(key)),
+            "has_records": self.may_have_records_for(key),
             "awaited": awaited_view(self._holders, undecrypted, key),
             "lists": list_news_view(catalogue, key),
             "crossed_lists": crossings_view(catalogue, catalogue.people.agency(key)),

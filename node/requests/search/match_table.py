@@ -2,24 +2,21 @@
 
 from collections import Counter
 from collections.abc import Iterable, Mapping
-from dataclasses import replace
 from operator import itemgetter
 
 from ledger.search.index import MatchOrder, MatchTally
 from ledger.search.marked_records import record_marks
-from ledger.search.query import parse_query, wanted_authors
 from node.api.calls.match_table import MatchTableAnswer, MatchTableRequest, SortedMatch
 from node.requests.core.sources import Handlers, Sources
 from protocol.limits import SEQ_MAX
 
 
 def match_table(sources: Sources, request: MatchTableRequest) -> MatchTableAnswer:
-    query = replace(parse_query(request.words, sources.clock()), marked=bool(request.why))
-    authors = wanted_authors(query, sources.ledger.authority)
+    query, authors = sources.parse(request.words)
     limit = min(max(0, request.limit), SEQ_MAX)
     if request.heaviest:
         heaviest = sources.searched.heaviest(query, limit, authors)
-        marked = sources.index.counted(query, now_ms=sources.clock(), authors=authors) if query.marked else []
+        marked = sources.searched.list_marked_seizures(query, authors)
         tally = MatchTally(heaviest, len(heaviest), {}, marked)
     else:
         kinds = sources.searched.match_kinds(query, authors)
@@ -33,7 +30,7 @@ def match_table(sources: Sources, request: MatchTableRequest) -> MatchTableAnswe
         "has_steps": tally.has_steps,
         "rows": [{"id": record.hex(), "marked": marks[record]} for record in tally.marked],
         "closed": sources.reviews.closed(query.types),
-        "searched": sources.searched.looked_into(query),
+        "searched": sources.searched.count_marked(query)["searched"],
     }
 
 

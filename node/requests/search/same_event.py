@@ -6,7 +6,7 @@ An index of decrypted entries asks for them by the request "same" (`node/request
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, cast
 
@@ -16,8 +16,8 @@ from node.api.errors import not_understood
 
 if TYPE_CHECKING:
     from ledger.entries.ledger import Ledger
-    from ledger.search.sqlite.sqlite_index import SearchIndex
     from node.api.calls.seizures import SameAnswer, SameRequest
+    from node.requests.core.sources import Sources
 
 type Said = dict[tuple[bytes, bytes], set[str]]
 
@@ -33,33 +33,25 @@ class InPlain:
     groups: Mapping[bytes, bytes] = field(default_factory=dict)  # for each report of a group: the least id in it
 
 
-type Events = Callable[[Collection[bytes], bool], InPlain]  # takes records, and whether to include marked ones
+def _load_plain(sources: Sources, records: Collection[bytes]) -> InPlain:
+    """Return these reports and all linked ones, as far as the reader may read them."""
+    links = sources.index.said_same()
+    reports = sources.searched.load_reports({*records, *(record for pair in links for record in pair)})
+    seizures = {record: report.agency for record, report in reports.items() if not report.is_retracted}
+    retracted = {record: report.agency for record, report in reports.items() if report.is_retracted}
+    counted_as, groups = dict[bytes, bytes](), dict[bytes, bytes]()
+    for component in group_reports(links, reports).components:
+        groups |= dict.fromkeys(component, min(component))
+        if standing := [record for record in component if record in seizures]:
+            counted = choose_counted(standing, reports)
+            counted_as |= dict.fromkeys(component - {counted}, counted)
+    return InPlain(links, seizures, counted_as, retracted, groups)
 
 
-def indexed(search: SearchIndex, ledger: Ledger | None = None) -> Events:
-    """Return a function that looks up the plain reports in this index. With its ledger, it reads no others."""
-
-    def events(records: Collection[bytes], marked: bool) -> InPlain:  # noqa: FBT001  # `Events` fixes the signature
-        links = search.said_same()
-        linked_records = {record for pair in links for record in pair}
-        reports = search.seizure_reports({*records, *linked_records}, marked=marked, ledger=ledger)
-        seizures = {record: report.agency for record, report in reports.items() if not report.is_retracted}
-        retracted = {record: report.agency for record, report in reports.items() if report.is_retracted}
-        counted_as, groups = dict[bytes, bytes](), dict[bytes, bytes]()
-        for component in group_reports(links, reports).components:
-            groups |= dict.fromkeys(component, min(component))
-            if standing := [record for record in component if record in seizures]:
-                counted = choose_counted(standing, reports)
-                counted_as |= dict.fromkeys(component - {counted}, counted)
-        return InPlain(links, seizures, counted_as, retracted, groups)
-
-    return events
-
-
-def list_same_seizures(ledger: Ledger, search: SearchIndex, request: SameRequest) -> SameAnswer:
+def list_same_seizures(sources: Sources, request: SameRequest) -> SameAnswer:
     """Return the plain seizures that are among the request's records, or that are linked to a sealed report."""
-    requested = set(request.records)
-    reports = indexed(search, ledger)(requested, bool(request.why))
+    ledger, requested = sources.ledger, set(request.records)
+    reports = _load_plain(sources, requested)
     listed = {**reports.seizures, **(reports.retracted if request.with_retracted else {})}
     sealed_links: dict[bytes, list[list[Any]]] = defaultdict(list)
     for pair, agencies in sorted(reports.said.items()):
@@ -67,7 +59,7 @@ def list_same_seizures(ledger: Ledger, search: SearchIndex, request: SameRequest
             if record in listed and other not in listed and _is_sealed(ledger, other):
                 sealed_links[record].append([other, sorted(agencies)])
     records = sorted(sealed_links.keys() | (requested & listed.keys()))
-    marks = record_marks(ledger, search, records)
+    marks = record_marks(ledger, sources.index, records)
     return {
         "rows": [
             {

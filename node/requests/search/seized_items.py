@@ -21,7 +21,7 @@ def describe_items(
     for item in sources.searched.seized_items(query, authors):
         values = json.loads(item.values) if item.values and not item.is_closed else {}
         all_names.update(values)
-        row: list[Any] = [*item[:5], is_sealed or bool(item.is_marked), *item[8:12]]
+        row: list[Any] = [*item[:5], is_sealed, *item[8:12]]
         for name in names[:_FIELDS_MAX]:
             texts = values.get(name, [])
             if name in ITEM_FIELDS:

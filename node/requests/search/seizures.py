@@ -7,9 +7,10 @@ from typing import Any, Final
 from ledger.entries.rows import stretches
 from ledger.records.handling import document_mark
 from ledger.records.view import short_id
+from ledger.search.disagreements import list_seized_items
 from ledger.search.likeness import OTHER_EVENT, SeizureFacts, day_start_ms
 from ledger.search.marked_records import record_marks
-from ledger.search.query import Query, parse_query, wanted_authors
+from ledger.search.query import Query
 from ledger.search.sqlite.conditions import period_of
 from node.api.calls.seizures import (
     MarkedReport,
@@ -25,7 +26,6 @@ from node.api.calls.seizures import (
 )
 from node.requests.core.rows import writer_row
 from node.requests.core.sources import Handlers, Sources
-from node.requests.readings.marked_search import list_seized_items
 from node.requests.search.same_event import list_same_seizures
 from node.requests.search.search import agency_of
 
@@ -36,7 +36,7 @@ _BRIEF_FIELDS: Final = ("seized_at", "region", "place", "vehicles", "items", "it
 
 def same(sources: Sources, request: SameRequest) -> SameAnswer:
     """Return the plain reports that an index of decrypted entries needs (`node/requests/sealed/joint_seizures.py`)."""
-    rows = list_same_seizures(sources.ledger, sources.index, request)["rows"]
+    rows = list_same_seizures(sources, request)["rows"]
     add_matches(sources, request, rows)
     answer = list_counted_facts(sources, request)
     return {**answer, "rows": [*{row["record"]: row for row in (*answer["rows"], *rows)}.values()]}
@@ -46,7 +46,7 @@ def add_matches(sources: Sources, request: SameRequest, rows: Sequence[SameSeizu
     """Say in each row whether the request's words select it, and add its items if they are wanted."""
     if not rows or not (request.words or request.with_items):
         return
-    query, authors = _parse_words(sources, request)
+    query, authors = sources.parse(request.words)
     if request.words:
         selection = replace(query, since_ms=None, until_ms=None, substances=())
         matching = set(sources.searched.select_seizures(query, authors))
@@ -61,7 +61,7 @@ def add_matches(sources: Sources, request: SameRequest, rows: Sequence[SameSeizu
 
 def load_counted_facts(sources: Sources, request: SameRequest) -> list[SeizureFacts]:
     """Return the facts of the counted seizures that the request's words select, on its days if it has any."""
-    query, authors = _parse_words(sources, request)
+    query, authors = sources.parse(request.words)
     first_ms, end_ms = period_of(query)
     days = sorted({day for day in request.days if abs(day) < _DAY_MAX})
     spans = [(day_start_ms(first), day_start_ms(first + count)) for first, count in stretches(days)]
@@ -72,7 +72,7 @@ def load_counted_facts(sources: Sources, request: SameRequest) -> list[SeizureFa
 def list_counted_facts(sources: Sources, request: SameRequest) -> SameAnswer:
     """Return "facts" for the request's days. Each marked report among them has a row, so that its reading is logged."""
     reports = load_counted_facts(sources, request) if request.days else []
-    marked = sources.index.counted(Query(), now_ms=sources.clock()) if reports and request.why else []
+    marked = sources.searched.list_marked_seizures(Query()) if reports else []
     agencies = {report.record: report.agency for report in reports}
     marks = record_marks(sources.ledger, sources.index, agencies.keys() & marked)
     rows: list[SameSeizureRow] = [
@@ -85,11 +85,6 @@ def _pack_facts(report: SeizureFacts) -> list[Any]:
     """Return the facts as a row of an answer, which can hold no floats."""
     amounts = [[substance, unit, repr(amount)] for substance, unit, amount in report.amounts]
     return [*report[:5], list(report.plates), amounts]
-
-
-def _parse_words(sources: Sources, request: SameRequest) -> tuple[Query, frozenset[bytes] | None]:
-    query = replace(parse_query(request.words, sources.clock()), marked=bool(request.why))
-    return query, wanted_authors(query, sources.ledger.authority)
 
 
 def facts(sources: Sources, request: SeizureFactsRequest) -> SeizureFactsAnswer:
@@ -114,12 +109,12 @@ def facts(sources: Sources, request: SeizureFactsRequest) -> SeizureFactsAnswer:
 
 
 def briefs(sources: Sources, request: SeizureBriefsRequest) -> list[SeizureBrief | None]:
-    return [_load_brief(sources, record, marked=bool(request.why)) for record in request.records]
+    return [_load_brief(sources, record) for record in request.records]
 
 
 def questions(sources: Sources, request: SeizureQuestionsRequest) -> SeizureQuestionsAnswer:
     """Return the pairs of reports that may be of one seizure, and about which the agency has not spoken yet."""
-    agency, index, marked = request.agency, sources.index, bool(request.why)
+    agency, index = request.agency, sources.index
     denials = index.said_same(OTHER_EVENT)
     open_pairs = [
         pair
@@ -127,13 +122,13 @@ def questions(sources: Sources, request: SeizureQuestionsRequest) -> SeizureQues
         if agency not in linked_by and agency not in denials.get(pair, ())
     ]
     if request.alike:
-        open_pairs += sources.searched.alike(Query(marked=marked), None, sources.searched.elsewhere(marked))
+        open_pairs += sources.searched.alike(Query(), None, sources.searched.counted_elsewhere())
     pairs: list[list[SeizureBrief]] = []
     for pair in open_pairs:
         own_id, other_id = pair if agency_of(sources, pair[0]) == agency else pair[::-1]
         if agency_of(sources, own_id) != agency:
             continue
-        own_brief, other_brief = (_load_brief(sources, record, marked=marked) for record in (own_id, other_id))
+        own_brief, other_brief = (_load_brief(sources, record) for record in (own_id, other_id))
         if own_brief is not None and other_brief is not None:
             pairs.append([own_brief, other_brief])
     return {"pairs": pairs, "more": False, "rows": list_marked_reports(pairs)}
@@ -144,11 +139,11 @@ def list_marked_reports(pairs: Iterable[Sequence[SeizureBrief]]) -> list[MarkedR
     return [{"id": brief["id"], "marked": brief["marked"]} for pair in pairs for brief in pair if "marked" in brief]
 
 
-def _load_brief(sources: Sources, record: bytes, *, marked: bool) -> SeizureBrief | None:
-    """Return the main facts of a seizure; None if it is none, is retracted, or has a mark and `marked` is False."""
+def _load_brief(sources: Sources, record: bytes) -> SeizureBrief | None:
+    """Return the main facts of a seizure; None if it is none, is retracted, or the reader may not read it."""
     for type_name, entry, document in sources.index.documents(sources.ledger, [record]):
         mark = document_mark(document)
-        if type_name == "seizure" and document.retracted is None and (marked or not mark):
+        if type_name == "seizure" and document.retracted is None and sources.access.allows(mark):
             brief: SeizureBrief = {
                 "id": record.hex(),
                 "short": short_id(sources.ledger, record),

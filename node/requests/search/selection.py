@@ -5,7 +5,7 @@ from dataclasses import dataclass, field, replace
 from ledger.entries.in_memory import InMemory
 from ledger.search.analysed_values import SubjectMention
 from ledger.search.marked_records import record_marks
-from ledger.search.query import Query, parse_query, wanted_authors
+from ledger.search.query import Query, wanted_authors
 from node.api.calls.selection import SelectAnswer, SelectRequest
 from node.requests.core.sources import Handlers, Sources
 from node.requests.elsewhere import Elsewhere
@@ -27,7 +27,7 @@ class _Selected:
 def select(sources: Sources, request: SelectRequest) -> SelectAnswer:
     """Return the selected records as "plain_ids". If they are decrypted ones, the merge moves them to "sealed_ids"."""
     ledger, index = sources.ledger, sources.index
-    query = replace(parse_query(request.words, sources.clock()), marked=bool(request.why), earlier=False)
+    query = replace(sources.parse(request.words)[0], earlier=False)
     if isinstance(ledger, InMemory):
         selected = _select(sources, sources.searched, request, query)
         # A search also finds void records, and sealed steps whose records are in another ledger.
@@ -40,23 +40,20 @@ def select(sources: Sources, request: SelectRequest) -> SelectAnswer:
         selected = _select(sources, sources.searched, request, query)
     mentions: list[SubjectMention] = []
     if request.mentions_of:
-        mentions = sources.searched.mentions(request.mentions_of, {*selected.ids} - selected.alike, marked=query.marked)
+        mentions = sources.searched.mentions(request.mentions_of, {*selected.ids} - selected.alike)
         selected = _Selected([*{mention.record for mention in mentions if mention.is_marked}], closed=selected.closed)
-    marks = record_marks(ledger, index, selected.ids) if query.marked and index.marked() else {}
-    marked_count = _count_searchable_marked(sources, request, query)
+    marks = record_marks(ledger, index, selected.ids) if sources.access.count_marked(index.marked())["searched"] else {}
     alike_ids: list[bytes] = [record for record in selected.ids if record in selected.alike]
-    left_out_count, searched_count = (0, marked_count) if query.marked else (marked_count, 0)
     answer: SelectAnswer = {
         "plain_ids": [*selected.ids],
         "sealed_ids": [],
         "alike_ids": alike_ids,
         "rows": [{"id": record.hex(), "marked": mark} for record, mark in marks.items() if mark],
         "closed": selected.closed,
-        "marked_left_out": left_out_count,
-        "searched": searched_count,
+        **sources.access.count_marked(_count_searchable_marked(sources, request, query)),
     }
     if request.mentions_of:
-        counted_as, is_sealed = sources.searched.counted_as(marked=query.marked), isinstance(ledger, InMemory)
+        counted_as, is_sealed = sources.searched.counted_as(), isinstance(ledger, InMemory)
         answer["mentions"] = [
             [
                 key,
@@ -66,9 +63,9 @@ def select(sources: Sources, request: SelectRequest) -> SelectAnswer:
                 type_name == "seizure",
                 agency,
                 at_ms,
-                2 if is_sealed else is_marked,
+                is_sealed,
             ]
-            for record, key, text, born, type_name, agency, at_ms, is_marked in mentions
+            for record, key, text, born, type_name, agency, at_ms, _is_marked in mentions
         ]
     return answer
 
@@ -91,7 +88,7 @@ def _select_through_sealed(sources: Sources, request: SelectRequest, query: Quer
     if not (outside.steps or outside.selected):
         return _Selected()
     joined = _select(sources, sources.searched, request, query)
-    alone = _select(sources, sources.searched.with_outside(Elsewhere()), request, query)
+    alone = _select(sources, sources.searched.bind(sources.access, Elsewhere()), request, query)
     own_ids = set(alone.ids)
     return _Selected([record for record in joined.ids if record not in own_ids], closed=joined.closed - alone.closed)
 
@@ -117,7 +114,7 @@ def _select_matches(
     may_join = (query.asks_content or authors is not None) and not only_matches
     seizures = searched.select_seizures(query, authors) if may_join else []
     unmatched = [record for record in seizures if record not in matches and record not in closed]
-    states = sources.current_states(marked=query.marked).with_entries(unmatched)
+    states = sources.current_states().with_entries(unmatched)
     counting = [state for _entry, state in states if state.counted_as is None]
     joined = [state.id for state in counting if state.cause != "unreviewed"]
     alike = {record for record, kind in matches.items() if kind.is_alike}.difference(seizures)

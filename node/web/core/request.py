@@ -95,6 +95,10 @@ class PageCall:
             self._carry_purpose_over()
         return True
 
+    def bind_to_paper(self) -> None:
+        """Make all of this response, even the names in its sentences, without the protected records."""
+        self.session = self.session.for_paper()
+
     def _carry_purpose_over(self) -> None:
         """A button on a sealed record's screen may search before it opens that record, so carry the secrecy too."""
         shift = self.shift
@@ -215,7 +219,7 @@ class PageCall:
             200,
             shown_mark,
             masked=hidden,
-            is_sealed=self._quotes_sealed_text(),
+            is_sealed=self.quotes_sealed_text(),
             marked_left_out=coverage.marked,
             missing_marked=coverage.missing_marked,
             typed={} if values.get("asks_purpose") else self.shift.typed.small_forms(self.path),
@@ -236,8 +240,10 @@ class PageCall:
             **values,
         )
 
-    def _quotes_sealed_text(self) -> bool:
-        """Return whether any record, step or later alert that the screen has loaded is sealed."""
+    def quotes_sealed_text(self) -> bool:
+        """Return whether any record, step or later alert that the screen has loaded, or counted, is sealed."""
+        if any(isinstance(answer, dict) and answer.get("includes_sealed") for _op, answer in self._answers):
+            return True
         rows: list[Any] = [row for op, answer in self._answers for row in content_rows(op, answer)]
         lists = (row.get(key) for row in rows for key in ("steps", "followed_by"))
         quoted = (one for others in lists if isinstance(others, list) for one in others if isinstance(one, dict))

@@ -62,6 +62,8 @@ class _Screen:
     """Reads one request's question and period, and makes the addresses that keep them."""
 
     def __init__(self, call: PageCall) -> None:
+        if call.part("paper"):
+            call.bind_to_paper()
         self.call, self.today = call, local(wall_ms()).date()
         kept = call.shift.questions.get(call.part("q"))
         self.question = AnalystQuestion(*json.loads(kept)) if kept else AnalystQuestion()
@@ -80,12 +82,12 @@ class _Screen:
         by = read_groupings([name for name in (self.question.rows, self.question.columns) if name])
         return load_counted_items(self.call.session, node, self.words, by, compares=by[0] not in PERIODS)
 
-    def load_ranking(self, node: Node, limit: int | None, *, for_paper: bool) -> Ranking:
+    def load_ranking(self, node: Node, limit: int | None) -> Ranking:
         kind, shared = (
             self.call.part("of") if self.call.part("of") in SUBJECT_KINDS else "phone",
             bool(self.call.part("shared")),
         )
-        return rank_subjects(self.call.session, node, kind, self.words, shared=shared, limit=limit, for_paper=for_paper)
+        return rank_subjects(self.call.session, node, kind, self.words, shared=shared, limit=limit)
 
 
 def half_year_to(day: date) -> Period:
@@ -93,8 +95,8 @@ def half_year_to(day: date) -> Period:
 
 
 def analysis(call: PageCall) -> Response:
-    """Show the table, its trend and the connections. The version for paper names nothing from protected records."""
-    screen, for_paper, is_whole = _Screen(call), bool(call.part("paper")), bool(call.part("all"))
+    """Show the table, its trend and the connections. The version for paper is made without protected records."""
+    screen, is_whole = _Screen(call), bool(call.part("all"))
     chosen: dict[str, Any] = {
         "screen": screen,
         "title_of": title_of,
@@ -103,13 +105,11 @@ def analysis(call: PageCall) -> Response:
     }
     try:
         with call.reading() as node:
-            ranking = screen.load_ranking(
-                node, list_limits.REPORT_ROWS if is_whole else list_limits.PAGE_CONNECTIONS, for_paper=for_paper
-            )
+            ranking = screen.load_ranking(node, list_limits.REPORT_ROWS if is_whole else list_limits.PAGE_CONNECTIONS)
             items = screen.load_items(node)  # last, so that the screen's count of marked records is that of seizures
     except UsageError as error:
         return call.screen("analysis", **chosen, problem=notice_text(notice_of(error)))
-    table, stats = items.tabulate(for_paper=for_paper), items.stats
+    table, stats = items.tabulate(), items.stats
     rows = cut_list(table.rows, list_limits.REPORT_ROWS if is_whole else list_limits.PAGE_GROUPS)
     named_rows = [row for row in table.rows if row.key not in (NO_VALUE, CLOSED)]
     risen = [row for row in named_rows if table.before is not None and table.change(row.key) > 0]
@@ -122,9 +122,9 @@ def analysis(call: PageCall) -> Response:
         columns=cut_list(table.columns, list_limits.PAGE_GROUP_COLUMNS),
         everything=ALL,
         risen=risen[: list_limits.PAGE_TREND_LINES],
-        trend=_draw_trend(screen, items, named_rows, for_paper=for_paper),
+        trend=_draw_trend(screen, items, named_rows),
         ranking=ranking,
-        is_printable=for_paper or not (items.has_protected or ranking.has_protected),
+        is_printable=not (call.session.purpose() or call.quotes_sealed_text()),
         title=describe_query(stats.query, wall_ms()),
         title_before=items.query_before and describe_query(items.query_before, wall_ms()),
         doubts=[
@@ -138,13 +138,13 @@ def analysis(call: PageCall) -> Response:
     )
 
 
-def _draw_trend(screen: _Screen, items: CountedItems, rows: Sequence[Group], *, for_paper: bool) -> Trend:
+def _draw_trend(screen: _Screen, items: CountedItems, rows: Sequence[Group]) -> Trend:
     """Return the largest rows over time, or the total if the rows are periods themselves."""
     days, grouping = screen.period.up_to(screen.today), items.by[0]
     day_count = (days.last - days.first).days + 1
     step = next(name for name, most in _DAYS_OF_STEP.items() if day_count <= most)
     steps = [*dict.fromkeys(to_period_key(step, days.first + timedelta(days=number)) for number in range(day_count))]
-    table = replace(items, items_before=None).tabulate((grouping, step), for_paper=for_paper)
+    table = replace(items, items_before=None).tabulate((grouping, step))
     largest = [] if grouping in PERIODS else sorted(rows, key=lambda row: -table.tally(row.key).count)
     shown = [row for row in largest[: list_limits.PAGE_TREND_LINES] if table.tally(row.key).count] or [
         Group(ALL, "", _("Total"))
@@ -172,7 +172,7 @@ def records(call: PageCall) -> Response:
     screen, is_before = _Screen(call), bool(call.part("before"))
     with call.reading() as node:
         items = screen.load_items(node)
-        table = items.tabulate(for_paper=bool(call.part("paper")))
+        table = items.tabulate()
         row, column = (
             _find_group(screen, groups, name) for groups, name in ((table.rows, "row"), (table.columns, "column"))
         )
@@ -184,7 +184,7 @@ def records(call: PageCall) -> Response:
     return call.screen(
         "analysis_records",
         screen=screen,
-        title=" · ".join(filter(None, (row.name, column.name, query))),
+        title=" · ".join(filter(None, (row.title, column.title, query))),
         listed=CutList(rows, len(ids)),
         describe_event=describe_event,
     )
@@ -199,25 +199,24 @@ def _find_group(screen: _Screen, groups: Sequence[Group], name: str) -> Group:
 
 def export(call: PageCall) -> Response:
     """Save the whole table, or the whole list of connections, as a workbook."""
-    screen = _Screen(call)
+    call.bind_to_paper()
+    screen, warnings = _Screen(call), [_("Sealed and marked records are left out.")]
     with call.reading() as node:
         if call.field("table") == "connections":
-            ranking = screen.load_ranking(node, None, for_paper=True)
+            ranking = screen.load_ranking(node, None)
             tables, titles, notes = (
                 [list_ranking_lines(ranking)],
                 [ranking.query],
                 [notice.text for notice in ranking.notices],
             )
-            warnings = [_("Sealed and marked records are left out.")] * ranking.has_protected
         else:
             items = screen.load_items(node)
-            table, stats = items.tabulate(for_paper=True), items.stats
+            table, stats = items.tabulate(), items.stats
             tables, titles = [*list_tables(table, lambda grams: grams, _("grams"))], [stats.query, items.query_before]
             notes = [
                 *describe_overlap(table),
                 *(notice.text for notice in (*stats.double_count_notices, *stats.gap_notices)),
             ]
-            warnings = [_("Sealed and marked records are left out.")] * items.has_protected
     banners = [
         exercise_banner(call.workplace.exercise),
         *warnings,
@@ -231,7 +230,7 @@ def export(call: PageCall) -> Response:
             [*_to_sheet_lines(tables), SheetLine([]), *(SheetLine([note]) for note in notes)],
             [*filter(None, banners)],
         )
-    call.shift.announce([(_("Saved as {path}.").format(path=name), False), *((text, True) for text in warnings)])
+    call.shift.announce([(_("Saved as {path}.").format(path=name), False), *((text, False) for text in warnings)])
     return call.go(screen.address())
 
 

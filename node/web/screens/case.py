@@ -15,7 +15,7 @@ from node.app.cases.choice import choose_case, choose_record
 from node.app.cases.closing import close_case
 from node.app.cases.gathering import add_all_to_case
 from node.app.cases.membership import add_to_case, remove_from_case
-from node.app.cases.paper import list_attached_files, render_case_file
+from node.app.cases.paper import render_case_file
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.results import WriteResult
 from node.app.records.show import load_entry
@@ -50,13 +50,12 @@ def paper(call: PageCall) -> Response:
         if case is None or case["type"] != "case" or case.get("masked") or "summary" not in case:
             return call.not_found()
         case_file = load_case_file(call.session, node, case)
-        files = list_attached_files(call.session, node, case_file)
     call.session.coverage.not_heard = call.status.get("not_heard") or []
     call.session.coverage.claims(Claim.ALL)
     caveats = call.doubts()
     caveats += [] if call.session.why else [_("No purpose was given, so marked records are left out.")]
     network, name = call.status["network"], call.shift.owner.name
-    page = render_case_file(case_file, files, printed_by=name, network=network, caveats=caveats, now_ms=wall_ms())
+    page = render_case_file(case_file, printed_by=name, network=network, caveats=caveats, now_ms=wall_ms())
     return HTMLResponse(page, headers=framed(PRINTABLE_POLICY))
 
 

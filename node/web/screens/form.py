@@ -26,6 +26,7 @@ from node.app.reading.discreet_search import open_discreet_search
 from node.app.records.correct import current_answers
 from node.app.records.drafts import PageInputs, SavedDraft, drop, is_gone, keep, list_drafts, open_draft
 from node.app.records.show import load_entry
+from node.app.sealing.addressee_access import join_audiences
 from node.app.subjects.prior_records import describe_other_names, find_prior_records
 from node.app.subjects.sightings import load_sightings
 from node.app.submission.all_fields import POINT_FIELDS, all_questions, as_draft
@@ -141,7 +142,9 @@ def prepare_form(call: PageCall, type_name: str, start: FormStart) -> str:
     texts |= {":case": [start.case], ":source": [start.source], ":link": ["1"]}
     texts |= {":member": [*start.members], ":member-by-name": [*start.members_by_name]}
     texts[":origin"] = ["sealed" if start.is_sealed else "marked" if start.is_marked else ""]
-    if start.is_sealed and type_name in ADDRESSED:
+    if start.is_sealed and start.case:
+        texts[":readers"] = [_name_case_readers(call, start.case)]
+    elif start.is_sealed and type_name in ADDRESSED:
         texts[":sealed"] = ["on"]
     elif start.is_sealed and "record" not in texts:  # an exhibit gets the readers of its seizure
         texts[":readers"] = [", ".join(dict.fromkeys([workplace_of(owner), *start.readers]))]
@@ -149,6 +152,14 @@ def prepare_form(call: PageCall, type_name: str, start: FormStart) -> str:
     fields = [(name, text) for name, lines in texts.items() for text in lines]
     call.shift.typed.keep(address, TypedForm(address, fields, wall_ms(), is_touched=False))
     return address
+
+
+def _name_case_readers(call: PageCall, case_id: str) -> str:
+    """A list cannot be named beside other readers. If a case has both, the review offers the record to the list."""
+    protector = Protector(call.session)
+    case = protector.finder.find_source(case_id)
+    assert case is not None, "the case has just been read"
+    return protector.planner.name(join_audiences(case.audiences)[0])
 
 
 def read_line(call: PageCall) -> Response:

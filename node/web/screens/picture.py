@@ -20,6 +20,7 @@ from node.app.analysis.figures import (
     change_percent,
     describe_restrictions,
     load_figures,
+    load_figures_for_file,
     load_operations,
     name_of,
     read_amounts,
@@ -37,6 +38,7 @@ from node.text.formatting import exercise_banner
 from node.text.i18n import _, language
 from node.text.labels import amount_text
 from node.text.mass_column import mass_column
+from node.text.summaries import label_sealed
 from node.web.core.gate import PRINTABLE_POLICY, framed
 from node.web.core.request import PageCall, Responder
 from node.web.screens.exports import EXPORTS, save_export
@@ -119,7 +121,7 @@ def export(call: PageCall) -> Response:
     period = read_period(call, today)
     if format_ in ("xlsx", "csv"):
         with call.reading() as node:
-            period_figures, titles = load_figures(call.session, node, period, today), agency_titles(node)
+            period_figures, titles = load_figures_for_file(call.session, node, period, today), agency_titles(node)
             warnings = describe_restrictions(call.session, node, period_figures)
         banners = [*filter(None, (exercise_banner(call.workplace.exercise), *warnings))]
         banners += [notice.text for notice in explain_doubts(call.session.coverage)]
@@ -137,7 +139,8 @@ def figures(answer: StatsAnswer, by: str) -> list[FigureRow]:
     for row in answer["rows"]:
         amounts = read_amounts(row)
         masses = [format_mass(amounts.mass_g)] if amounts.mass_g else []
-        rows.append(FigureRow(name_of(by, row["key"], {}), "\n".join([*masses, *_format_others(amounts)])))
+        name = label_sealed(name_of(by, row["key"], {}), is_sealed=bool(row.get("sealed")))
+        rows.append(FigureRow(name, "\n".join([*masses, *_format_others(amounts)])))
     return rows
 
 

@@ -81,7 +81,7 @@ def new_about_subject(call: PageCall) -> Response:
     if dossier is None:
         return call.go("/")
     start = start_from_dossier(dossier, call.part("type"))
-    if not dossier.events and call.session.coverage.marked:
+    if not (dossier.events or start.is_marked) and call.session.coverage.marked:
         text = _("Marked records were not searched. If this is from one, begin on its screen to protect it.")
         call.shift.announce([(text, True)])
     return open_form(call, call.part("type"), start)

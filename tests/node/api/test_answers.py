@@ -40,6 +40,7 @@ from node.api.calls import (
     states,
     status,
     tables,
+    wanting,
     writing,
 )
 from node.api.calls.program import ProgramRequest
@@ -212,6 +213,8 @@ class BusyLedger:
             states.StatesRequest(records=ids),
             changes.ChangesRequest(),
             changes.WantedRequest(),
+            wanting.WantingRequest(sought=()),
+            wanting.WantedAmongRequest(among=ids, alerts=()),
             match_table.MatchTableRequest(words="since:2000", order="amount"),
             states.PlainStatesRequest(records=ids),
             selection.SelectRequest(),

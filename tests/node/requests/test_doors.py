@@ -16,6 +16,7 @@ from typing import Any
 import pytest
 
 from ledger.entries.ledger import load
+from ledger.search.wanted_list import WantedAlert
 from ledger.storage.lmdb_store import open_lmdb
 from node.api.calls.match_table import ORDERS
 from node.api.table import DIRECT_STORE_READERS
@@ -169,6 +170,8 @@ def questions(marked: Marked) -> dict[str, list[dict[str, Value]]]:
         "plain_states": [{"records": ids}],
         "select": [{}, {"words": WORD}, {"words": WORD, "counted": True}, {"words": WORD, "only_added": True}],
         "news": [{"after": -1}, {"since": "30d"}], "changes": [{}], "wanted": [{}],
+        "wanting": [{"sought": sought, "with_ended": True} for sought in ([], ["plate 01A777BC"])],
+        "wanted_among": [{"among": ids, "alerts": [WantedAlert("", ["01A777BC"]).pack()]}],
     }  # fmt: skip
 
 

@@ -185,7 +185,18 @@ def test_statistics_are_of_all_that_can_be_read(office: Office, at: Callable[[st
     mine, plain = at("mia"), Asked(whole, office.key("node", "mia"))
     for by in ("substance", "region", "month", "agency"):
         for words in ("", "heroin"):
-            assert mine("stats", by=by, words=words)["rows"] == plain("stats", by=by, words=words)["rows"]
+            rows, plain_rows = (ask("stats", by=by, words=words)["rows"] for ask in (mine, plain))
+            assert [row | {"sealed": None} for row in rows] == [row | {"sealed": None} for row in plain_rows]
+
+
+def test_only_what_people_have_sealed_makes_a_search_incomplete(office: Office, at: Callable[[str], Asked]) -> None:
+    def count_unread() -> list[int]:
+        return [at("scc")(op, **fields)["sealed_unread"] for op, fields in (("find", {"words": WORD}), ("log", {}))]
+
+    office.seal(office.key("node", "mia"), "consultation", b"a reading")
+    assert count_unread() == [0, 1]
+    office.seal(office.key("officer", "mia"), "record", encode_record("case", {"title": WORD}))
+    assert count_unread() == [1, 2]
 
 
 def test_a_sealed_operation_meets_a_plain_one(office: Office, at: Callable[[str], Asked]) -> None:

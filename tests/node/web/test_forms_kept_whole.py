@@ -143,10 +143,10 @@ def test_blank_form_offers_to_seal_what_only_a_sealed_alert_has_named(units, win
     assert ("mia/oct" in dialog, "Every agency will read it." in dialog) == (False, True)
 
 
-def test_seizure_from_a_sealed_case_is_proposed_for_its_owner_too(units, window):
+def test_seizure_from_a_sealed_case_is_proposed_for_its_readers(units, window):
     case = units.write("karimov", "add", "case", "title=Burgut", "--to=imt-4", "--yes")
     address = window.request("GET", f"{arrive(units, case)}/new/seizure", Accept="application/json").json["go"]
-    assert form_inputs(window.get(address))[":readers"] == ["imt-4, oct"]
+    assert form_inputs(window.get(address))[":readers"] == ["mia/imt-4, mia/oct, scc/imt-4"]
 
 
 def test_form_that_began_with_a_sealed_seizure_is_not_published_unasked(units, window):

@@ -2,18 +2,20 @@
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import islice
 from typing import Final, NamedTuple
 
 from ledger.records.causes import ENDING_RELATIONS
 from ledger.records.field_values import names
 from ledger.search.language.target_parts import split_targets
 from ledger.search.wanted_list import WantedAlert, read_sought
+from node.api.arguments import MATCHES_MAX
 from node.api.source_ids import list_linked_ids
 from node.api.wanted_alerts import can_want, is_on_wanted_list, read_wanted_alert
 from node.app.core.interaction import QuestionKind, YesOrNo
 from node.app.core.session import Session
 from node.app.reading.discreet_search import open_search_for_writing
-from node.app.subjects.wanted import load_readable_wanted
+from node.app.subjects.wanted import WantedReader
 from node.app.writing.change import RecordChange
 from node.app.writing.ended_alerts import find_latest_update, may_end
 from node.app.writing.findings import RuleFinding
@@ -216,10 +218,11 @@ class WantedEffects:
         if not lost:
             return []
         session, protector = self._session.without_purpose(), self._protector
-        sought = [read_sought(loss.target) for loss in lost]
+        sought = {value for loss in lost for value in read_sought(loss.target)}
         is_secret = any(protector.is_hidden_record(loss.fate.alert) for loss in lost)
+        reader = WantedReader(other_than=[*islice(self._fates, MATCHES_MAX)])  # no more fit into a request
         with open_search_for_writing(session, is_secret=is_secret) as search:
-            others = load_readable_wanted(search, {value for values in sought for value in values}, is_secret=is_secret)
+            others = reader.load_readable(search, sought, is_secret=is_secret)
         by_circle: dict[Circle, list[WantedAlert]] = {}
         for row in filter(is_on_wanted_list, others.rows.values()):
             if bytes.fromhex(row["id"]) not in self._fates:

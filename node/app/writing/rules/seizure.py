@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final
 from ledger.records.document import LINK
 from ledger.records.field_values import time_ms
 from ledger.records.seized_items import FIGURE_FIELDS
+from ledger.search.likeness import SAME_EVENT
 from node.app.core.interaction import QuestionKind
 from node.app.writing.change import RecordChange
 from node.app.writing.findings import RuleFinding
@@ -18,12 +19,14 @@ from node.app.writing.target import Target
 from node.text.i18n import _
 from node.text.labels import value_text
 from node.text.notices import Notice
+from protocol import list_limits
 from protocol.codec import Value
+from protocol.ids import EntryId
 from protocol.zone import local
 lazy from node.app.case_contents.exhibits import find_own_exhibits
 lazy from node.app.reading.reader import ReadingNode, open_reading
 lazy from node.app.writing.duplicates import TwinCheck
-lazy from node.app.writing.joint_reports import load_linked_reports
+lazy from node.app.writing.joint_reports import describe_joining, load_linked_reports
 lazy from node.app.writing.second_reports import may_carry_over, not_counted_notice, offer_proposal
 
 if TYPE_CHECKING:
@@ -83,6 +86,18 @@ class SeizureRules(Rules):
             elif isinstance(links, list) and isinstance(links[-1], dict):
                 completed.append(read_step(self.session, change.target, "link", links[-1]))
         return completed + self._offer_proposals(changes)
+
+    def follow_up(self, signed: Sequence[tuple[RecordChange, EntryId]]) -> Iterator[Notice]:
+        yield from super().follow_up(signed)
+        joined = [
+            (change, change.target.record if change.target else entry_id)
+            for change, entry_id in signed
+            if any(link.get("relation") == SAME_EVENT for link in change.new_links)
+        ]
+        if joined:
+            is_sealed = any(change.is_sealed for change, _record in joined)
+            records = [record for _change, record in joined[: list_limits.DOUBLE_REPORTS]]  # figures name the others
+            yield from describe_joining(self.session, records, opens_key=is_sealed)
 
     def _offer_proposals(self, changes: Sequence[RecordChange]) -> list[RecordChange]:
         """Return the corrections that the person wants to repeat in the reports from which the seizures are counted."""

@@ -34,6 +34,10 @@ def due(session: TerminalSession, *, limit: int | None) -> int:
     for row in listed.rows:
         say_lines(row_lines(row, row_text(row), wall_ms(), head=f"{kind_label(row)}  {describe_overdue(row)}\n"))
     if not listed.rows:
-        note(_("nothing is overdue"))
+        note(
+            _("nothing is overdue among the records that were searched")
+            if session.coverage.has_gaps
+            else _("nothing is overdue")
+        )
     print_cut_notice(listed)
     return 0 if listed.rows else 1

@@ -14,6 +14,7 @@ from node.text.i18n import _
 from node.text.labels import code_text, unit_text
 from node.text.prompter import shows_codes
 lazy from node.cli.views.analysis import print_analysis
+lazy from node.text.summaries import label_sealed
 
 
 def declare(parser: Parser) -> None:
@@ -71,4 +72,5 @@ def _print_totals(session: TerminalSession, words: str, by: str) -> int:
 
 def _format_row(row: StatsRow, by: str) -> tuple[str, int, Decimal, str]:
     other_amounts = ", ".join(f"{amount} {unit_text(unit)}" for unit, amount in row["other"].items())
+    other_amounts = label_sealed(other_amounts, is_sealed=bool(row.get("sealed"))).strip()  # a script reads the key
     return code_text(by, row["key"] or "?"), row["count"], Decimal(row["mass_g"]), other_amounts

@@ -87,7 +87,7 @@ def test_text_is_found_by_what_it_names(text: str) -> None:
     tokens = {concept_token(concept) for concept in concepts(words)}
     tokens |= {f"zqt{key}" for key in phone_index_keys(text)} | {f"zqp{plate.lower()}" for plate in plates(text)}
     tokens |= {f"zqn{number.lower()}" for number in numbers(text)}
-    assert set(exact.removeprefix(fold(text)).split()) == tokens
+    assert (words_of(exact)[: len(words)], {*words_of(exact)[len(words) :]}) == (words, tokens)
     keys = {key for word in words if word.isalpha() for key in word_keys(word) if key != word or len(word) <= 5}
     keys |= {key for name in (*hyphened(text), *respellings(text)) for key in word_keys(name)}
     keys |= {key for name in spell_hard_signs(text) for key in word_keys(name)}

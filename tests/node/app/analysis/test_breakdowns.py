@@ -15,6 +15,8 @@ from node.app.analysis.breakdown import load_counted_items
 from node.app.analysis.periods import Period
 from node.app.analysis.rankings import rank_subjects
 from node.app.reading.reader import open_reading
+from node.requests.elsewhere import Elsewhere
+from node.requests.readings.access import Access
 from node.requests.readings.marked_search import Searched
 from tests.age.towns import days_from_now
 from tests.support.changing_ledger import ChangingLedger
@@ -235,11 +237,19 @@ def test_a_table_for_paper_has_nothing_of_a_sealed_seizure(net):
     client.add("seizure", SEIZURE | {"region": "UZ-QR", "suspects": ["Sirliyev Maxfiy"]}, to=["mia-hq"])
     client.add("seizure", SEIZURE | {"region": "UZ-BU", "vehicles": None, "seized_at": "2026-01-02 10:00"})
     with client._call("stats", (), only_reads=True) as (session, _notices), open_reading(session) as node:
-        everything = load_counted_items(session, node, "", ("region",), compares=False)
-        assert [row.key for row in everything.tabulate(for_paper=True).rows] == ["UZ-BU"]
-        items = load_counted_items(session, node, "Sirliyev", ("region", "day"), compares=False)
-    assert [row.key for row in items.tabulate().rows] == ["UZ-QR"]
-    assert (items.has_protected, items.tabulate(for_paper=True).cells) == (True, {})
+        screen = load_counted_items(session, node, "", ("region", "month"), compares=False).tabulate()
+        with open_reading(paper := session.for_paper()) as paper_node:
+            printed = [
+                load_counted_items(paper, paper_node, words, ("region",), compares=False) for words in ("", "Sirliyev")
+            ]
+    assert [(group.key, group.is_sealed) for group in (*screen.rows, *screen.columns)] == [
+        ("UZ-BU", False), ("UZ-QR", True), ("2026-01", False), ("2026-03", True)
+    ]  # fmt: skip
+    assert [[row.key for row in items.tabulate().rows] for items in printed] == [["UZ-BU"], []]
+    for by in ("region", "region,day"):
+        assert {row["key"]: row.get("sealed") for row in client.stats(by=by)} == {"UZ-BU": None, "UZ-QR": True}
+        lines = run(net, "mia", "stats", "--by", by)[1].splitlines()
+        assert {"[sealed]" in line for line in lines if "UZ-QR" in line or "Karakal" in line} == {True}
 
 
 def test_the_name_of_a_group_as_words_is_not_taken_for_the_group(net):
@@ -284,7 +294,7 @@ def test_saved_comparison_has_the_period_before_and_the_change(net):
     for day in ("2026-02-10", "2026-03-14", "2026-03-20"):
         client.add("seizure", SEIZURE | {"seized_at": f"{day} 10:00", "vehicles": None, "route": "Denov"})
     with client._call("stats", (), only_reads=True) as (session, _notices), open_reading(session) as node:
-        table = load_counted_items(session, node, "2026-03", ("route",), compares=True).tabulate(for_paper=True)
+        table = load_counted_items(session, node, "2026-03", ("route",), compares=True).tabulate()
     [[_titles, *lines]] = list_tables(table, int, "g")
     assert lines == [["Denov", 2, 6400, 1, 3200, 1], ["Total", 2, 6400, 1, 3200, 1]]
 
@@ -300,13 +310,12 @@ def test_a_ranking_for_paper_names_nothing_of_a_sealed_record_or_alert(net):
     client.add("vehicle", {"plate": "01A555AA"}, to=["mia-hq"])
     client.add("alert", ALERT | {"to": ["mia-hq"], "targets": SEIZURE["vehicles"]}, to=["mia-hq"])
     with client._call("stats", (), only_reads=True) as (session, _notices), open_reading(session) as node:
-        screen, paper = (
-            rank_subjects(session, node, "plate", "", shared=False, limit=None, for_paper=for_paper)
-            for for_paper in (False, True)
-        )
+        screen = rank_subjects(session, node, "plate", "", shared=False, limit=None)
+        with open_reading(session.for_paper()) as paper_node:
+            paper = rank_subjects(session.for_paper(), paper_node, "plate", "", shared=False, limit=None)
     assert [(row.subject.key, row.wanted) for row in screen.listed.rows] == [("75K482MA", "wanted"), ("01A555AA", "")]
     assert [(row.subject.key, row.wanted) for row in paper.listed.rows] == [("75K482MA", "")]
-    assert paper.has_protected
+    assert [row.get("sealed") for row in client.connections("plate")] == [None, True]
 
 
 def test_one_spelling_of_a_name_with_one_birth_is_one_person(net):
@@ -345,7 +354,8 @@ def test_a_ranking_of_the_past_hides_what_is_marked_today():
     past = Searched(world.ledger, world.index, lambda: world.now_ms, lambda _records: {marked: "AMBER"})
 
     def list_mentions(*, has_purpose):
-        return {(row.record, row.is_marked) for row in past.mentions("plate", {plain, marked}, marked=has_purpose)}
+        mentions = past.bind(Access(has_purpose), Elsewhere()).mentions("plate", {plain, marked})
+        return {(row.record, row.is_marked) for row in mentions}
 
     assert list_mentions(has_purpose=False) == {(plain, False)}
     assert list_mentions(has_purpose=True) == {(plain, False), (marked, True)}

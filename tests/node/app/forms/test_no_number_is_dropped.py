@@ -422,7 +422,6 @@ def test_doubt_or_wrapping_qualifies_the_item(text, qualifier):
         "гашиш 100-500",
         "gashish Xorazmsiz",
         "гашиш >40",
-        "гашиш -region:UZ-NW",
         "гашиш вчера и сегодня",
         "gashish dekabr boshida",
         "предположительно гашиш",

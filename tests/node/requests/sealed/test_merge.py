@@ -188,6 +188,7 @@ def test_counts_and_warnings_of_both_answers_are_added_up(op, numbers, lists):
     request = {"op": op, "words": "heroin"}
     result = merged(request, answer(1, ["plain"]), answer(10, ["decrypted"]), unread=3, awaited=awaited)
     result.pop("sealed", None)
+    assert result.pop("includes_sealed", op == "stats") == (op == "stats")
     assert result == answer(11, ["plain", "decrypted"]) | {"sealed_unread": 3, "keys_awaited": awaited}
 
 
@@ -270,8 +271,9 @@ def test_statistics_add_up_every_table_amount_and_credit():
     }
     request = {"op": "stats", "by": "agency"}
     assert merged(request, plain, decrypted) == {
-        "rows": [total("scc", 1, "7"), total("mia", 3, "2", plant="7", ampoule="1", tablet="9")],
-        "tables": {"month": [total("2026-01", 1, "1"), total("2026-02", 3, "10")]},
+        "includes_sealed": True,
+        "rows": [total("scc", 1, "7") | {"sealed": True}, total("mia", 3, "2", plant="7", ampoule="1", tablet="9")],
+        "tables": {"month": [total("2026-01", 1, "1") | {"sealed": True}, total("2026-02", 3, "10")]},
         "credited": [credit("scc", 5, "4"), credit("sss", 1, "3")],
         "sealed_unread": 0,
     }
