@@ -4,7 +4,7 @@ It has marked alerts too, and is never shown as it is. It only spares work: a co
 selects, and `wanted` those that are marked.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from threading import Lock
 from typing import Final, NamedTuple
 
@@ -53,9 +53,14 @@ class KeptWantedList:
         self.alerts |= {bytes.fromhex(row["id"]): ListedAlert.of(row) for row in rows}
         self.cursor = cursor
 
-    def compare(self, sought: Sequence[Sought], give_way: Callable[[], None]) -> list[tuple[Sought, WantedMatch]]:
-        """Return every match with an alert in force, and maybe some with what an alert has wanted earlier."""
+    def compare(
+        self, sought: Sequence[Sought], give_way: Callable[[], None], other_than: Collection[bytes] = ()
+    ) -> list[tuple[Sought, WantedMatch]]:
+        """Return every match with an alert in force, and maybe some with `other_than`, or with earlier targets."""
         in_force = {alert.wanted.id: alert.wanted for alert in [*self.alerts.values()] if alert.wanted}
+        others = in_force.keys() - {alert.hex() for alert in other_than}
+        if other_than and len(others) <= UNINDEXED_MAX:  # as when a whole list is taken back
+            return [*WantedList(map(in_force.__getitem__, others)).list_matches(sought)]
         return [match for part in self._indexed.update(in_force, give_way) for match in part.list_matches(sought)]
 
 
