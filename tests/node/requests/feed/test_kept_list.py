@@ -63,6 +63,19 @@ def test_the_kept_list_equals_a_fresh_reading(seed, monkeypatch):
         assert {*in_force.list_matches(sought)} <= {*kept.compare(sought, lambda: None)}
 
 
+@pytest.mark.parametrize("unindexed_max", [0, 200])
+def test_alerts_that_a_plan_ends_are_left_out_and_no_other(monkeypatch, unindexed_max):
+    monkeypatch.setattr(kept_list, "UNINDEXED_MAX", unindexed_max)
+    node = FeedNode()
+    ended, other = (node.alert(PLATES[0]) for _ in range(2))
+    node.request("wanted")
+    sought = Sought("plate", PLATES[0])
+    assert other.hex() in {match.alert for _sought, match in node.wanted_list.compare([sought], lambda: None, [ended])}
+    for candidates in (None, [ended, other]):
+        answer = node.request("wanting", sought=[sought.pack()], other_than=[ended], candidates=candidates)
+        assert [row["id"] for row in answer["hits"]] == [other.hex()]
+
+
 def test_an_unchanged_list_is_not_read_again(monkeypatch):
     node = FeedNode()
     node.alert(PLATES[0])
