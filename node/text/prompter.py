@@ -16,6 +16,7 @@ from keys.errors import UsageError
 from node.text.i18n import _, language
 
 if TYPE_CHECKING:
+    from node.text.checklist import Checklist
     from node.text.notices import Notice
     from node.text.review import Review
 
@@ -57,8 +58,14 @@ class Prompter:
         """Do `agree` for a question on which a plan depends. The answer may be tentative until the `review`."""
         return self.agree(question, default=default)
 
+    def check(self, checklist: "Checklist") -> "Checklist":
+        """Return a checklist as the person leaves it. That may be tentative until the `review`."""
+        if checklist.needs_answer:
+            raise _cannot_ask(checklist.title)
+        return checklist
+
     def has_open_offers(self) -> bool:
-        """Return whether an answer to an `offer` is tentative."""
+        """Return whether an answer to an `offer` or a `check` is tentative."""
         return False
 
     def review(self, review: "Review") -> bool:

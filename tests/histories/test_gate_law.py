@@ -39,8 +39,13 @@ class Reviewer(Person):
     def offer(self, question, *, default):
         return self.chance.random() < 0.5
 
+    def check(self, checklist):
+        rows = [row._replace(is_ticked=self.chance.random() < 0.7) for row in checklist.rows]
+        ticked = checklist._replace(rows=rows)
+        return ticked if ticked.is_complete else checklist
+
     def agree(self, question, *, default):
-        return "Correct the text" not in question
+        return True
 
     def choose(self, question, options):
         return 0
@@ -50,14 +55,7 @@ class Reviewer(Person):
 
 
 def list_wanted(town, place, purpose="--why check"):
-    """The cameras' list lacks what only an alert's text names, so each such plate is looked up."""
-    rows = town.json(f"find type:alert {purpose} --limit 200", *place)["hits"]
-    in_texts = {
-        plate for row in rows if not row["fields"].get("targets") for plate in PLATE.findall(str(row["fields"]))
-    }
-    verdicts = {plate: town.json(f"find {plate} {purpose}", *place)["hits"] for plate in in_texts}
-    wanted = {plate for plate, hits in verdicts.items() if any(hit.get("wanted") == "wanted" for hit in hits)}
-    return wanted | {*PLATE.findall(town.run(f"wanted {purpose or '--allow without-marked'}", *place)[1])}
+    return {*PLATE.findall(town.run(f"wanted {purpose or '--allow without-marked'}", *place)[1])}
 
 
 def observe_wanted(town):

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from contextlib import AbstractContextManager
 
 from node.app.core.interaction import OtherAnswerError
+from node.cli.terminal.checklist import work_through
 from tests.support.sealed_town import Person, prompted
 
 
@@ -24,6 +25,18 @@ class Clerk(Person):
         if answer == "+":
             raise OtherAnswerError
         return answer == "yes"
+
+
+class Typist(Clerk):
+    """Also works through a checklist, with the lines that somebody types at a terminal. "" is Enter."""
+
+    def check(self, checklist):
+        self.checklist = checklist
+        return work_through(self, checklist)
+
+    def ask_text(self, question, initial=""):
+        self.questions.append(question)
+        return self.answers.pop(0)
 
 
 def saying(*answers: str) -> AbstractContextManager[list[str]]:

@@ -120,6 +120,10 @@ class Person(TerminalPrompter):
     def is_present(self) -> bool:
         return True
 
+    def check(self, checklist):
+        """Leave a checklist as it is proposed, and keep what is undecided."""
+        return checklist
+
 
 class _Person(Person):
     def __init__(self, answers: Sequence[bool | None]) -> None:

@@ -11,7 +11,7 @@ from node.app.core.session import Session
 from node.app.writing.path import write_record, write_step
 from node.app.writing.target import Target, target_of
 from node.text.prompter import Unattended, prompting
-from tests.support.clerk import Clerk
+from tests.support.clerk import Typist
 from tests.support.sealed_town import PASSPHRASE, Town, prompted
 
 RECORD = bytes.fromhex("ab" * 32)
@@ -54,7 +54,7 @@ def make_target(type_name="case", values=None, **details):
     return replace(target, **details)
 
 
-class _Witness(Clerk):
+class _Witness(Typist):
     def __init__(self, answers, *, is_present):
         super().__init__(answers)
         self.notices = []
@@ -76,7 +76,7 @@ class _Witness(Clerk):
 
 @contextmanager
 def as_person(*answers):
-    """Answer as a `Clerk` does. Yields an object with the `notices`, their `texts` and the `questions`."""
+    """Answer as a `Typist` does. Yields an object with the `notices`, their `texts` and the `questions`."""
     witness = _Witness(answers, is_present=True)
     with prompted(witness):
         yield witness

@@ -158,6 +158,12 @@ class Listener(Prompter):
         self.questions.append(question)
         return bool(self._answer)
 
+    def check(self, checklist):
+        """Tick every row for yes, and leave the list as it is for no."""
+        if checklist.needs_answer and self.agree(checklist.title, default=True):
+            return checklist._replace(rows=[row._replace(is_ticked=True) for row in checklist.rows])
+        return checklist
+
     def choose(self, question: str, options: Sequence[str]) -> int:
         """Take the first option for yes, and the second for no."""
         return 0 if self.agree(question, default=True) else 1

@@ -44,12 +44,14 @@ from node.app.questions.sending import (
 from node.app.reading.reader import open_reading
 from node.app.writing.change import CommandNames, RecordChange
 from node.app.writing.ended_alerts import list_end_steps, may_end
-from node.app.writing.path import WriteBatch, tell_findings
+from node.app.writing.findings import tell_findings
+from node.app.writing.path import WriteBatch
 from node.app.writing.read import read_record
-from node.app.writing.rules.alert import explain_targets, warn_of_foreign_alert
+from node.app.writing.rules.alert import warn_of_foreign_alert
 from node.app.writing.rules.replaced_alert import warn_of_unmarked_update
 from node.app.writing.shown import notify_once
 from node.app.writing.target import Target
+from node.app.writing.target_meanings import explain_targets
 from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.text.notices import Notice
@@ -57,11 +59,12 @@ from node.text.summaries import row_text
 from protocol.codec import Value
 from protocol.limits import NEVER_MS
 lazy from ledger.search.language.target_parts import split_targets
+lazy from ledger.search.named_targets import list_wanted
 lazy from node.app.hits.auto_watch import warn_of_lasting_watches, warn_of_unwatched
 lazy from node.app.hits.keeping import follow_changed_records
-lazy from node.app.writing.gate.alert_targets import list_wanted, wanted_now
-lazy from node.app.writing.gate.kept_targets import keep_earlier_targets, without_targets
-lazy from node.app.writing.text_targets import follow_text
+lazy from node.app.writing.gate.alert_targets import wanted_now
+lazy from node.app.writing.gate.kept_targets import without_targets
+lazy from node.app.writing.target_checklist import settle_targets
 
 _PRECEDENCES: Final = ("routine", "priority", "immediate", "flash")
 
@@ -186,9 +189,12 @@ class _AlertDraft:
         kept_targets = names(self.sequel.fields.get("targets"))
         tell_findings(self.session, [*explain_targets(kept_targets, self.typed_targets)])
 
-    def _pass_over_kept_targets(self, update: RecordChange) -> None:
+    def _pass_over_kept_targets(self) -> None:
         """They were explained when they were new, and those of a marked alert must not be shown."""
-        kept_notices = [finding.notice for finding in explain_targets((), names(update.fields.get("targets")))]
+        wanted = [wanted_now(alert, if_in_force=True) for alert in self.sequel.ended]
+        targets = [target for alert in wanted for target in (*alert.targets, *list_wanted(alert))]
+        targets += names(self.fields.get("targets"))
+        kept_notices = [finding.notice for finding in explain_targets((), targets)]
         self.session.writing.shown.update(notice.text for notice in kept_notices)
         self.session.accepted_warnings.update(kept_notices)
 
@@ -204,9 +210,8 @@ class _AlertDraft:
         cause = "replaced" if self._is_update else "cancelled"
         change.later = list_end_steps(session, [(alert, cause) for alert in sequel.ended])
         if self._is_update:
-            change = keep_earlier_targets(session, change)
-            self._pass_over_kept_targets(change)
-            change = _follow_updated_text(session, sequel, change)
+            self._pass_over_kept_targets()
+            change = settle_targets(session, change)
             self.batch.shown.lines = _describe_update(session, sequel, change.fields)
         self._change = change
         return [change]
@@ -220,12 +225,6 @@ class _AlertDraft:
             _keep_update(session, alert_id, kept_ms)
         is_sealed = sequel.follows_sealed or self._change.readers
         return _warn_of_unchanged_watches(session, sequel, fields) if is_sealed else []
-
-
-def _follow_updated_text(session: Session, sequel: "_Sequel", update: RecordChange) -> RecordChange:
-    """Ask about the targets that come and go with the text. Without a purpose, that would quote a marked alert."""
-    is_readable = session.purpose() or not any(earlier.marked for earlier in sequel.linked)
-    return follow_text(session, update, sequel.fields) if is_readable and "targets" in update.fields else update
 
 
 def _keep_update(session: Session, update_id: str, until_ms: int) -> None:

@@ -1,49 +1,35 @@
-"""Offers a wanted person's other names as further targets of a new alert. Only what somebody names is wanted."""
+"""Finds a wanted person's other names, which a new alert may want too. Only what somebody names is wanted."""
 
 from collections.abc import Iterator, Sequence
 from shlex import quote
 
 from keys.errors import HamkorError
-from ledger.records.field_values import names
-from node.app.core.interaction import QuestionKind, YesOrNo, accepts, notify
+from node.app.core.interaction import notify
 from node.app.core.session import Session
 from node.app.reading.discreet_search import open_search_for_writing
 from node.app.subjects.identity import Likeness, Subject, is_same_name, mentions_in
 from node.app.subjects.person_groups import OtherName, load_groups
 from node.app.writing.change import RecordChange
-from node.app.writing.gate.kept_targets import TARGETS_MAX
 from node.app.writing.protection import Protector
-from node.app.writing.read import with_assigned
+from node.text.checklist import ChecklistRow
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
 
 
-def offer_other_names(session: Session, alert: RecordChange) -> RecordChange:
-    """Return a new alert with the other names that the person accepts as targets."""
-    targets = names(alert.fields.get("targets"))
-    wanted = [mention.subject for mention in mentions_in({"targets": targets}, ("Person",))]
-    if not wanted:
-        return alert
-    accepted: list[str] = []
-    for subject, name in _list_offers(session, alert, wanted):
+def list_other_names(session: Session, alert: RecordChange, targets: Sequence[str]) -> list[ChecklistRow]:
+    """Return an unticked row for each other name of the people among these targets. A script is only told of them."""
+    wanted = [mention.subject for mention in mentions_in({"targets": [*targets]}, ("Person",))]
+    rows = []
+    for subject, name in _list_offers(session, alert, wanted) if wanted else ():
         text = _("{name} is also known as {other}").format(name=subject.text, other=name.label)
         if name.member.likeness < Likeness.SAME:
             text += f" ({_('they may be namesakes: a year of birth is missing')})"
-        notify(Notice(text, kind="other_name", records=(name.member.record["id"],)))
-        question = _("Add «{name}» to the targets?").format(name=name.subject.text)
-        question = YesOrNo(question, _("Add this name"), _("Go on without it"))
-        if len(targets) + len(accepted) < TARGETS_MAX and accepts(session, QuestionKind.OFFER, question):
-            accepted.append(name.subject.text)
-        else:
+        rows.append(ChecklistRow(name.subject.text, is_ticked=False, note=text))
+        if not session.is_answering:
             advice = _("That name is not a target. To make it one: {option}")
+            notify(Notice(text, kind="other_name", records=(name.member.record["id"],)))
             notify(Notice("", advice.format(option=f"--target {quote(name.subject.text)}")))
-    return with_targets(alert, accepted)
-
-
-def with_targets(alert: RecordChange, further: Sequence[str]) -> RecordChange:
-    if not further:
-        return alert
-    return with_assigned(alert, {"targets": [*names(alert.fields.get("targets")), *further]})
+    return rows
 
 
 def _list_offers(session: Session, alert: RecordChange, wanted: list[Subject]) -> Iterator[tuple[Subject, OtherName]]:

@@ -19,7 +19,9 @@ from node.system.descriptors import wait_readable
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.prompter import ProgressDisplay, Prompter
+lazy from node.cli.terminal.checklist import work_through
 lazy from node.cli.terminal.echo import echo_off
+lazy from node.text.checklist import Checklist
 lazy from protocol.text_form import is_over
 
 _PASTE_S: Final = 0.05  # lines that follow faster than this were pasted
@@ -87,6 +89,9 @@ class TerminalPrompter(Prompter):
                 return matching[0]
             message = _("{text} is not one of the choices; type a number from 1 to {count}")
             note("  " + (only_choice or message.format(text=repr(answer), count=len(options))))
+
+    def check(self, checklist: "Checklist") -> "Checklist":
+        return work_through(self, checklist)
 
     def ask_text(self, question: str, initial: str = "") -> str:
         """Read a line, and any lines that were pasted with it: those would otherwise go to the next prompt."""

@@ -10,11 +10,12 @@ from typing import Final, NamedTuple
 
 from ledger.records.field_values import expiry_ms, extract_message
 from ledger.search.language.targets import read_alert_target
+from ledger.search.named_targets import list_wanted
 from ledger.search.wanted_list import Sought, WantedAlert, WantedList, WantedMatch
 from node.api.calls.changes import WantedTarget
 from node.api.calls.states import StateRow
 from node.api.row_state import is_lapsed
-from node.api.wanted_alerts import is_on_wanted_list, list_alert_targets, read_wanted_alert
+from node.api.wanted_alerts import is_on_wanted_list, read_wanted_alert
 
 UNINDEXED_MAX: Final = 200  # alerts that are compared apart, before the whole list gets a new index
 
@@ -87,8 +88,9 @@ def list_targets(alert: StateRow) -> Iterator[WantedTarget]:
     fields = alert["fields"]
     if not is_on_wanted_list(alert) or fields.get("status") == "exercise":
         return
-    instruction = extract_message("alert", {"instruction": [*read_wanted_alert(alert).texts]})
-    for text in list_alert_targets(alert):
+    wanted = read_wanted_alert(alert)
+    instruction = extract_message("alert", {"instruction": [*wanted.texts]})
+    for text in wanted.targets or list_wanted(wanted):
         for kind, value in read_alert_target(text):
             yield {
                 "kind": kind,

@@ -14,6 +14,7 @@ from typing import NamedTuple
 
 from node.app.core.interaction import OtherAnswerError, Unranked, YesOrNo
 from node.app.submission.table_questions import key_of_question
+from node.text.checklist import Checklist, ChecklistRow
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.prompter import Prompter
@@ -58,19 +59,34 @@ class OpenOffer(NamedTuple):
     is_accepted: bool
 
 
+class OpenChecklist(NamedTuple):
+    """A checklist on which a plan depends. The form has FIELD.N with the text of each row, and FIELD.N.tick."""
+
+    field: str
+    checklist: Checklist
+
+
 class UnreviewedError(UnansweredError):
     """Stops an action at its review. `ticks` has the risks that need a tick, by their tokens."""
 
-    def __init__(self, review: Review, notices: Sequence[Notice], offers: Sequence[OpenOffer]) -> None:
+    def __init__(
+        self,
+        review: Review,
+        notices: Sequence[Notice],
+        offers: Sequence[OpenOffer],
+        checklists: Sequence[OpenChecklist] = (),
+    ) -> None:
         last = review.questions[-1] if review.confirmation or len(review.risks) == 1 else None
         question = last.text if last else YesOrNo(_("Is this right?"), _("Sign it as shown"))
-        self.review, self.notices, self.offers = review, notices, offers
+        self.review, self.notices, self.offers, self.checklists = review, notices, offers, checklists
         self.last_warning = last.warning if last else None  # its question is the dialog's own
         self.ticks = {_name_risk(risk): risk for risk in review.risks if risk is not last}
         self.ticked: Container[str] = ()
         lines = [notice.text for notice in (*review.list_lines(), *notices)]
         lines += (risk.warning.text for risk in review.risks if risk.warning)
-        token = f"{key_of_question(question, [repr(offer) for offer in offers], lines)}.0"
+        # An answer that equals the tentative one makes no other plan.
+        choices = [*map(repr, offers), *(repr(one.checklist.ticked) for one in checklists)]
+        token = f"{key_of_question(question, choices, lines)}.0"
         is_usual = last is None or last.is_yes_usual
         label = question.yes if isinstance(question, YesOrNo) else _("Sign it as shown")
         super().__init__(question, {token: label}, lines, 0 if is_usual and not self.ticks else None)
@@ -101,6 +117,7 @@ class Dialogue(PagePrompter):
         self._text_questions = 0
         self._notices: list[Notice] = []
         self._offers: list[OpenOffer] = []
+        self._checklists: list[OpenChecklist] = []
         self.table_answers: Mapping[str, int] = {}  # that were given on the screen, by `key_of_question`
         self.confirmed_notices: list[Notice] = []  # those that stood above the summary, as details of the outcome
 
@@ -154,25 +171,40 @@ class Dialogue(PagePrompter):
         self._offers.append(OpenOffer(field, question, question.yes, question.no, is_accepted))
         return is_accepted
 
+    def check(self, checklist: Checklist) -> Checklist:
+        field, rows = f":checklist.{key_of_question(checklist.title, [*map(repr, checklist.rows)])}", [*checklist.rows]
+        while f"{field}.{len(rows)}" in self._texts:
+            rows.append(ChecklistRow("", is_ticked=True))
+        for index, row in enumerate(rows):
+            text, tick = self._texts.get(f"{field}.{index}", row.text), self._texts.get(f"{field}.{index}.tick")
+            is_ticked = row.is_ticked if tick is None else tick == "1"
+            rows[index] = ChecklistRow(text, is_ticked, row.note if text == row.text else "")
+        while len(rows) > len(checklist.rows) and not rows[-1].text:  # the page always shows an empty one
+            rows.pop()
+        edited = checklist._replace(rows=rows)
+        self._checklists.append(OpenChecklist(field, edited))
+        return edited if edited.ticked or not edited.if_empty else checklist
+
     def has_open_offers(self) -> bool:
-        return bool(self._offers)
+        return bool(self._offers) or any(one.checklist.needs_answer for one in self._checklists)
 
     def review(self, review: Review) -> bool:
         """Return if the form answers this very review. Raises UnreviewedError otherwise, and OtherAnswerError."""
-        offers, self._offers = self._offers, []
-        if not (review.questions or offers):
+        is_open, offers, checklists = self.has_open_offers(), self._offers, self._checklists
+        self._offers, self._checklists = [], []
+        if not (review.questions or is_open):
             return super().review(review)
         drawn = {notice.text for notice in review.list_lines()}
         notices = [*dict.fromkeys(notice for notice in self.take_notices() if notice.text not in drawn)]
-        stop = UnreviewedError(review, notices, offers)
+        stop = UnreviewedError(review, notices, offers, checklists)
         [token] = stop.options
         if isinstance(stop.question, YesOrNo) and stop.question.other:
             other_token = f"{token.removesuffix('.0')}.1"
             stop.options[other_token] = stop.question.other
             if other_token in self._tokens:
-                self._offers, self._notices = offers, notices
+                self._offers, self._checklists, self._notices = offers, checklists, notices
                 raise OtherAnswerError
-        if not self._tokens.issuperset([token, *stop.ticks]):
+        if not (self._tokens.issuperset([token, *stop.ticks]) and all(one.checklist.is_complete for one in checklists)):
             stop.ticked = self._tokens
             raise stop
         if review.confirmation is not None:

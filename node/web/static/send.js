@@ -37,9 +37,9 @@ function ask(html) {
   dialog.innerHTML = html;
   showModal(dialog);
   if (dialog.querySelector(".summary, .review")) holdForReading(dialog);
-  // Another answer to an offer makes another plan, which the server draws.
+  // Another answer to an offer or a checklist makes another plan, which the server draws.
   dialog.addEventListener("change", ({ target }) => {
-    if (target.name.startsWith(":offer.")) target.form.requestSubmit(target.form.elements[":again"]);
+    if (/^:(offer|checklist)\./.test(target.name)) target.form.requestSubmit(target.form.elements[":again"]);
   });
   return new Promise(resolve => {
     let answer = null;

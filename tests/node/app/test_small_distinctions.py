@@ -24,7 +24,7 @@ from node.app.tables.propose_map import likeliest, proposed
 from node.app.tables.sheet import sheet_of
 from node.app.tables.table_rows import Table
 from node.app.writing.path import write_record
-from node.app.writing.text_targets import follow_text
+from node.app.writing.target_checklist import settle_targets
 from node.cli.views.change_lines import change_lines
 from node.reports.proof_answers import answer_case_handover
 from node.text.changes import with_sealed_label
@@ -32,7 +32,6 @@ from node.text.holder_statements import describe_use_and_timing
 from node.text.targets import describe_target
 from protocol.list_limits import SHIFT_HANDOVER_CHANGES, SOUGHT_BY_WORDS
 from tests.support.alert_chains import ALERT, add_alert, add_update, keeping_store_open
-from tests.support.clerk import saying
 from tests.support.custody_desk import Bag
 from tests.support.sealed_town import town as town
 from tests.support.writing_officers import KARIMOV, TOSHEVA, listening
@@ -68,13 +67,6 @@ def test_proof_names_every_case_that_a_case_continues():
     view = {"type": "case", "steps": [], "links": [f"continues_case:{digit * 64}" for digit in "12"]}
     [answer] = answer_case_handover(view, str)
     assert len(answer.sentences) == 2
-
-
-def test_new_alert_is_offered_the_plate_in_its_text_and_says_if_it_is_left_there(town):
-    with saying("no") as questions:
-        said = town.run("alert send --to scc-hq --target 01A700AA 'Stop it and 01A701AA'", "Karimov")[2]
-    assert questions[0] == "The text names «01A701AA». Is that wanted?"
-    assert "only possibly wanted: 01A701AA" in said
 
 
 def test_table_of_exhibits_leaves_out_a_withdrawn_result(town):
@@ -186,7 +178,7 @@ def test_record_with_nothing_to_watch_is_not_said_to_be_watched(town):
 
 def test_alert_whose_text_has_only_its_target_says_nothing_of_others(town):
     with listening(answer=True) as listener:
-        follow_text(KARIMOV.start_session(), KARIMOV.draft_record("alert", **ALERT, targets=["01A704AA"]), {})
+        settle_targets(KARIMOV.start_session(), KARIMOV.draft_record("alert", **ALERT, targets=["01A704AA"]))
     assert listener.notices == []
 
 

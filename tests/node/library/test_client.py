@@ -46,7 +46,7 @@ def test_a_script_is_warned_of_what_a_person_is(net):
     seizure = client.add("seizure", SEIZURE).id
     with pytest.raises(hamkor.RefusedError, match="Check the unit"):
         client.add("evidence", {"exhibit_no": "1", "object": "bag", "record": seizure, "net_mass_g": 3.2})
-    alert = client.add("alert", {**ALERT, "targets": None, "instruction": "Stop 30B123CA"})
+    alert = client.add("alert", {**ALERT, "instruction": "Stop 30B123CA"})
     assert [notice for notice in alert.notices if "30B123CA: only in the text" in notice]
 
 

@@ -24,7 +24,8 @@ from protocol.codec import Value
 from protocol.compartment import Space
 from protocol.entry import EntryId
 from protocol.frame import Draft
-lazy from node.app.writing.gate.alert_targets import list_wanted, to_wanted_alert
+lazy from ledger.search.named_targets import list_wanted
+lazy from node.app.writing.gate.alert_targets import to_wanted_alert
 lazy from node.client.sealed_threads import complete_threads, fetch_threads
 
 _STEPS_AT_ONCE: Final = 1000  # between two displays of the progress

@@ -5,8 +5,6 @@ from collections.abc import Iterable, Mapping, Sequence
 from ledger.records.causes import alert_is_in_force
 from ledger.records.document import REVIEWED
 from ledger.records.field_values import expiry_ms, names
-from ledger.search.language.target_parts import split_targets
-from ledger.search.named_targets import list_named_targets
 from ledger.search.reviews import Term, Terms, asked_ms, due_from
 from ledger.search.wanted_list import WantedAlert, WantedList, is_meant_target, read_sought
 from node.api.calls.records import ShowRequest
@@ -72,13 +70,6 @@ def is_lapsed_after(session: Session, alert: Target, step: RecordChange) -> bool
 
 def _is_addition(alert: Target) -> bool:
     return alert.values.get("kind") == "update" and not alert.follows
-
-
-def list_wanted(alert: WantedAlert) -> list[str]:
-    """Return each vehicle, person or number for which a look-up says "wanted" because of this alert."""
-    if alert.wants_its_text:
-        return list_named_targets("; ".join(alert.texts), [])
-    return split_targets(alert.targets)
 
 
 class Targets:

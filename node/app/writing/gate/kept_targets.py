@@ -8,12 +8,13 @@ from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.records.field_values import names
 from ledger.search.language.target_parts import split_targets
+from ledger.search.named_targets import list_wanted
 from node.api.source_ids import list_linked_ids
 from node.app.core.interaction import QuestionKind, YesOrNo, protects
 from node.app.core.session import Session
 from node.app.writing.change import RecordChange
 from node.app.writing.ended_alerts import may_end
-from node.app.writing.gate.alert_targets import Targets, is_named, list_wanted, wanted_now
+from node.app.writing.gate.alert_targets import Targets, is_named, wanted_now
 from node.app.writing.gate.reading import load_targets
 from node.app.writing.read import with_assigned
 from node.app.writing.shown import notify_once
@@ -24,34 +25,46 @@ from node.text.notices import Notice
 TARGETS_MAX: Final = 200  # the schema's limit
 
 
-def keep_earlier_targets(session: Session, update: RecordChange) -> RecordChange:
-    """Return an update with the earlier targets that its own list omits. Those that somebody drops become named."""
-    given, dropped = names(update.fields.get("targets")), update.names.targets or ()
-    if not given:
-        return update
-    earlier = update.ends or [
+def list_updated_alerts(session: Session, update: RecordChange) -> Sequence[Target]:
+    """Return the alerts in force that an update replaces, with their content."""
+    return update.ends or [
         alert
         for alert in load_targets(session, list_linked_ids(update.fields, ("updates",)))
         if alert.type == "alert" and not alert.cause and may_end(session, alert)
     ]
+
+
+def list_omitted_targets(session: Session, update: RecordChange, earlier: Sequence[Target]) -> list[str]:
+    """Return the earlier targets that an update's own list omits, if it can keep them. Else the gate sees a risk."""
+    given, dropped = names(update.fields.get("targets")), update.names.targets or ()
+    if not given or QuestionKind.NOT_WANTED in session.allowed:
+        return []
     listed = Targets.named_by(given)
-    wanted = (target for alert in earlier for target in _list_as_written(alert, listed, dropped))
-    omitted = [*dict.fromkeys(wanted)]
-    is_hidden = any(alert.marked for alert in earlier) and not session.purpose()
-    # A record that is typed whole is shown whole. What cannot be kept becomes a risk at the gate.
-    if (
-        not omitted
-        or len(given) + len(omitted) > TARGETS_MAX
-        or (is_hidden and not update.ends and session.is_answering)
-    ):
+    omitted = [*dict.fromkeys(target for alert in earlier for target in _list_as_written(alert, listed, dropped))]
+    return omitted if len(given) + len(omitted) <= TARGETS_MAX else []
+
+
+def keep_unseen_targets(
+    session: Session, update: RecordChange, omitted: Sequence[str], *, is_hidden: bool
+) -> RecordChange:
+    """Return an update with the omitted targets, if nobody ticks them: a script sends it, or they must not be shown."""
+    # A record that is typed whole is shown whole.
+    if not omitted or (is_hidden and not update.ends and session.is_answering):
         return update
     shown = _("those of the marked alert") if is_hidden else "; ".join(omitted)
     question = _("The update does not list these earlier targets: {targets}. Keep them wanted?").format(targets=shown)
     if not protects(session, QuestionKind.NOT_WANTED, YesOrNo(question, _("Keep them wanted"), _("Take them out"))):
-        return replace(update, names=update.names._replace(targets=[*dropped, *split_targets(omitted)]))
+        return with_dropped(update, omitted)
     text = _("These earlier targets stay wanted: {targets}").format(targets=shown)
     notify_once(session, [Notice(text, _("to take one out, name it with --drop-target"), kind="target")])
-    return with_assigned(update, {"targets": [*omitted, *given]})
+    return with_assigned(update, {"targets": [*omitted, *names(update.fields.get("targets"))]})
+
+
+def with_dropped(update: RecordChange, targets: Sequence[str]) -> RecordChange:
+    """Return an update whose command names these targets as no longer wanted."""
+    return replace(
+        update, names=update.names._replace(targets=[*(update.names.targets or ()), *split_targets(targets)])
+    )
 
 
 def _list_as_written(alert: Target, listed: Targets, dropped: Sequence[str]) -> list[str]:

@@ -8,6 +8,7 @@ from typing import Final, NamedTuple
 from ledger.records.causes import ENDING_RELATIONS
 from ledger.records.field_values import names
 from ledger.search.language.target_parts import split_targets
+from ledger.search.named_targets import list_wanted
 from ledger.search.wanted_list import WantedAlert, read_sought
 from node.api.arguments import MATCHES_MAX
 from node.api.source_ids import list_linked_ids
@@ -23,7 +24,6 @@ from node.app.writing.gate.alert_targets import (
     Targets,
     is_lapsed_after,
     is_named,
-    list_wanted,
     to_wanted_alert,
     wanted_after,
     wanted_now,

@@ -1,7 +1,6 @@
 """The rules for writing alerts: a correction must reach the alert in force, and no ended alert returns by itself."""
 
-import re
-from collections.abc import Container, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Final
 
@@ -21,6 +20,7 @@ from node.app.writing.read import with_assigned
 from node.app.writing.returning import ask_what_returns
 from node.app.writing.rules.addressed import AddressedRules
 from node.app.writing.target import Target, target_of
+from node.app.writing.target_meanings import explain_targets
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
 from node.text.record_state import describe_remaining_update, name_reviving_command, stays_ended_notice
@@ -28,21 +28,16 @@ from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.field_meanings import texts_holding
 from protocol.limits import NEVER_MS
-lazy from ledger.search.language.target_doubts import denies_target
 lazy from ledger.search.language.target_parts import split_targets
 lazy from ledger.search.language.targets import list_untargeted_plates
 lazy from ledger.search.wanted_list import is_meant_target
-lazy from node.app.writing.gate.kept_targets import keep_earlier_targets
-lazy from node.app.writing.other_targets import offer_other_names
 lazy from node.app.writing.rules import replaced_alert, sighting
 lazy from node.app.writing.rules.sighting import complete_sighting, name_untold_alerts, redirect_sighting
-lazy from node.app.writing.text_targets import follow_text
-lazy from node.text.targets import describe_target
+lazy from node.app.writing.target_checklist import settle_targets
 
 _REACH_FIELDS: Final = ("targets", "to", "valid_until")  # they say what is wanted, by whom and for how long
 _TEXT_FIELDS: Final = ("instruction", "headline")
 _SEQUEL_COMMANDS: Final = {"update": "hamkor alert send --update ID", "cancel": "hamkor alert cancel ID"}
-_PART_OF_NAME: Final = re.compile(r"[^\W\d]\D{2}")  # even "Li Bo" has this, but a plate such as 01A111BC does not
 
 
 class AlertRules(AddressedRules):
@@ -98,10 +93,9 @@ class AlertRules(AddressedRules):
                 )
 
     def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
-        """Fill in a sighting, and offer a new alert what its text names and the other names of its people."""
-        changes = [self._with_named_targets(self._fill_in(change)) for change in super().complete(changes)]
-        changes = [keep_earlier_targets(self.session, one) if _is_update(one) else one for one in changes]
-        changes = [self._with_other_names(change) for change in changes]
+        """Fill in a sighting, and settle whom an alert wants."""
+        changes = [self._fill_in(change) for change in super().complete(changes)]
+        changes = [settle_targets(self.session, one) if _may_change_targets(one) else one for one in changes]
         if stops := [change for change in changes if change.fields.get("outcome") == "stopped"]:
             for notice in name_untold_alerts(self.session, stops):
                 notify(notice)
@@ -135,25 +129,6 @@ class AlertRules(AddressedRules):
     @cached_property
     def _review_months(self) -> int:
         return months_of(send(self.session, ReviewRequest(agency=self.agency, limit=1)), self.agency, "alert")
-
-    def _with_named_targets(self, change: RecordChange) -> RecordChange:
-        """An update is asked about before its own summary, in `node/app/alerts/alerts.py`."""
-        if (target := change.target) is None:
-            can_follow = change.fields.get("kind") == "alert"
-        else:
-            is_settled = not (target.is_masked or target.cause or "targets" in target.conflicting)
-            is_altered = change.step == "amend" and change.alters(*_TEXT_FIELDS, "targets")
-            can_follow = is_settled and is_altered and change.after.get("kind") != "cancel"
-        if change.position or not can_follow:
-            return change
-        return follow_text(self.session, change, change.before)
-
-    def _with_other_names(self, change: RecordChange) -> RecordChange:
-        is_typed = not (change.step or change.position)
-        may_want_person = any(_PART_OF_NAME.search(text) for text in names(change.fields.get("targets")))
-        if not (is_typed and may_want_person) or change.fields.get("kind") == "cancel":
-            return change
-        return offer_other_names(self.session, change)
 
     def list_new_addressees(self, change: RecordChange) -> list[str]:
         """An update or a cancellation keeps the addressees of the earlier alert, even those that are dissolved."""
@@ -233,12 +208,20 @@ class AlertRules(AddressedRules):
             yield Notice(_("With this, alert {id} is in force again.").format(id=before.short), is_alarm=True)
 
 
-def _is_update(change: RecordChange) -> bool:
-    return not change.step and change.fields.get("kind") == "update"
+def _may_change_targets(change: RecordChange) -> bool:
+    """`alert send --update` has settled them before its own summary, in `node/app/alerts/alerts.py`."""
+    if change.has_settled_targets or change.after.get("kind") == "cancel":
+        return False
+    if (target := change.target) is None:
+        return not change.position or change.fields.get("kind") == "update"
+    is_readable = not (target.is_masked or target.cause or "targets" in target.conflicting)
+    return is_readable and not change.position and change.step == "amend" and change.alters(*_TEXT_FIELDS, "targets")
 
 
 def _list_unlisted_plates(change: RecordChange) -> list[str]:
-    """Return the plates that only an alert's text names after a change of it. Only targets reach the cameras."""
+    """Return the plates that only an alert's text names after a change of it, although it has targets."""
+    if not change.after.get("targets"):  # then it wants what its text names
+        return []
     if change.after.get("kind") == "cancel" or not change.alters("instruction", "headline", "targets"):
         return []
     return list_untargeted_plates(_join_texts(change.after), names(change.after.get("targets")))
@@ -250,7 +233,7 @@ def _describe_unlisted_plates(plates: Sequence[str]) -> str:
 
 def _warn_of_unlisted_plates(change: RecordChange, short_id: str) -> Iterator[Notice]:
     if plates := _list_unlisted_plates(change):
-        assignment = f"targets{'+=' if change.after.get('targets') else '='}{','.join(plates)}"
+        assignment = f"targets+={','.join(plates)}"
         advice = _("To add it: {command}").format(command=f"hamkor fix {short_id} {assignment}")
         yield Notice(_describe_unlisted_plates(plates), advice)
 
@@ -274,15 +257,6 @@ def _name_remaining_update(retracted: Target) -> Iterator[Notice]:
     """Whoever retracts an alert that was updated may believe that the search is over."""
     if retracted.end_cause == "replaced" and retracted.successor:
         yield describe_remaining_update(retracted.successor)
-
-
-def explain_targets(known: Container[str], targets: Sequence[str]) -> Iterator[RuleFinding]:
-    """Say how each target that is not `known` already is understood, and ask about one that is unclear."""
-    for target in (target for target in targets if target not in known):
-        meaning, doubt = describe_target(target)
-        text = _("Target «{target}»: {meaning}.").format(target=target, meaning=meaning)
-        notice = Notice(f"{text} {doubt}".rstrip(), kind="target", is_detail=not doubt)
-        yield RuleFinding(notice, QuestionKind.READING if doubt else None, is_yes_usual=not denies_target(target))
 
 
 def warn_if_not_in_force(session: Session, id_: str) -> list[Notice]:

@@ -133,7 +133,7 @@ def test_person_is_asked_for_units_only_for_a_new_alert_and_is_told_how_to_follo
 
 
 def test_program_is_warned_of_a_plate_that_is_only_in_the_text_and_gets_no_hints():
-    (notice,) = send(f"Stop {PLATE}", to=["scc-hq"]).result.notices
+    (notice,) = send(f"Stop {PLATE}", to=["scc-hq"], fields={"targets": ["30B444BB"]}).result.notices
     assert notice.text == f"{PLATE}: only in the text, so not on the wanted list for cameras."
 
 

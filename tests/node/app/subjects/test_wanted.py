@@ -569,7 +569,7 @@ def test_plate_with_its_region_last_is_possibly_wanted(net, target, typed):
 def test_update_says_which_name_or_headline_it_takes_off_the_list(town):
     words = "alert send --to scc-hq 'Stop Yoqubov Temur 1980' --headline 20A555BB --yes"
     said = town.ok(words, "Karimov")
-    assert "20A555BB: only in the text" in said
+    assert "20A555BB" in town.ok("wanted", "Karimov")
     update = f"alert send --update {said.split()[0]} --yes"
     assert "no longer be wanted" not in town.ok(f"{update} 'Yoqubov Temur 1980 is armed'", "Karimov")
     assert "no longer be wanted: 20A555BB; Yoqubov Temur 1980" in town.ok(
@@ -584,7 +584,7 @@ def test_retracting_an_updated_alert_says_that_its_update_stays(town):
 
 
 @pytest.mark.parametrize(("words", "plates"), [
-    ("'Задержать Нексию 50 Д 614 НС'", ["50D614NS"]), ("'Задержать DAF 34 TRM 882'", ["34TRM882"]),
+    ("'Задержать Нексию 50 Д 614 НС'", []), ("--target 01A111AA 'Задержать DAF 34 TRM 882'", ["34TRM882"]),
     ("--target 'Ortiqov Vali 1980' 'Едет на 50 D 617 LB'", ["50D617LB"]),
     ("--target 50D617LB 'Едет на 50 D 617 LB, тел. 90 123 45 67'", []),
 ])  # fmt: skip

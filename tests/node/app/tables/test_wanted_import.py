@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 import hamkor
-from tests.support.sealed_town import PASSPHRASE, Person, answering, prompted
+from tests.support.sealed_town import PASSPHRASE, Person, prompted
 from tests.support.sealed_town import town as town
 
 ADDRESS = '[fields]\nto = { value = "scc-hq" }\ninstruction = { value = "Detain" }\n'
@@ -14,7 +14,7 @@ ROWS = ["1;Турсунов Бахром Алишерович;07.03.1984;01 A 77
 IMPORT = "import list.csv --type alert --map map.toml --yes"
 
 
-class Typist(Person):
+class Writer(Person):
     def __init__(self, *answers):
         self.answers, self.questions = [*answers], []
 
@@ -50,7 +50,7 @@ def test_rows_become_alerts_with_their_columns_as_targets(town):
 
 def test_person_is_asked_once_for_the_addressees_and_the_instruction(town):
     write_list()
-    with prompted(Typist("scc-hq", "Detain")):
+    with prompted(Writer("scc-hq", "Detain")):
         town.ok("import list.csv --type alert", "Karimov")
     assert len(list_targets(town)) == 2
     assert "addressees" in town.refused("import list.csv --type alert --yes", "Karimov")
@@ -82,15 +82,8 @@ def test_addressee_gets_one_card_which_buries_no_other_alert(town):
     assert len(client.cards()) == 1
 
 
-def test_person_is_offered_what_the_text_names(town):
-    with answering("yes", "no") as questions:
-        notices = town.ok("alert send --to scc-hq 'Stop 01 A 777 BC, and call 90 123 45 67'", "Karimov")
-    assert list_targets(town) == [["01A777BC"]], questions
-    assert "only possibly wanted: +998901234567" in notices
-
-
 def test_dialogue_asks_for_targets_one_by_one(town):
-    with prompted(Typist("01A777BC", "AA1234567", "", "Stop them", "")):
+    with prompted(Writer("01A777BC", "AA1234567", "", "Stop them", "")):
         town.ok("alert send --to scc-hq", "Karimov")
     assert list_targets(town) == [["01A777BC", "AA1234567"]]
 
@@ -100,13 +93,6 @@ def test_net_reaches_alerts_through_the_index(town, protection):
     alert = f"add alert kind=alert status=actual to=mia-hq instruction=Stop targets='AG 1234 BH' {protection}"
     town.ok(alert, "Karimov")
     assert '"characters": "AG1234BH"' in town.run("find 'Nexia 3 AG 1234 BH' --why 'a stop' --json", "Karimov")[1]
-
-
-def test_update_is_offered_the_new_car_and_a_doubtful_number_is_retyped(town):
-    alert = town.json("alert send --to scc-hq --target 01B204CA Stop", "Karimov")["ids"][0]
-    with prompted(Typist("AG 1234 BH")):
-        town.ok(f"alert send --update {alert} 'Now in 01 M 888 MM or Nexia 3 AG 1234 BH'", "Karimov")
-    assert ["01B204CA", "01M888MM", "AG 1234 BH"] in list_targets(town)
 
 
 def test_column_that_only_begins_like_a_target_makes_nobody_wanted_unasked(town):

@@ -6,7 +6,7 @@ from node.app.forms.words_beside import follow_corrected_values
 from node.app.submission.next_steps import start_from_record
 from node.app.writing.path import write_changes
 from node.text.record_state import describe_earlier_alerts, describe_foreign_sequel
-from tests.support.clerk import Clerk, saying
+from tests.support.clerk import Typist, saying
 from tests.support.sealed_town import prompted
 from tests.support.writing_officers import KARIMOV, town
 
@@ -39,17 +39,6 @@ def send_alert(text, *targets):
 
 def targets_of(town, alert):
     return town.json(f"show {alert}", "Karimov")["fields"].get("targets")
-
-
-@pytest.mark.parametrize(
-    ("answers", "expected"), [(("yes", "yes"), [NEW]), (("yes", "no"), [OLD, NEW]), (("no", "yes"), None)]
-)
-def test_correction_of_the_text_asks_about_each_target_that_comes_or_goes(town, answers, expected):
-    alert = send_alert(f"Stop {OLD}", OLD)
-    with saying(*answers) as questions:
-        town.ok(f"fix {alert} instruction='Stop {NEW}'", "Karimov")
-    assert (NEW in questions[0], f"no longer names «{OLD}»" in questions[1]) == (True, True)
-    assert targets_of(town, alert) == expected
 
 
 def test_script_keeps_the_targets_and_is_told_of_both(town):
@@ -120,20 +109,11 @@ def test_correction_calling_off_and_restoration_reach_all_units_of_a_task(town, 
         assert ("given to sss-hq" in questions[0], list_retracted(town, tasks)) == (True, [is_retracted] * 2)
 
 
-def test_correction_of_a_target_offers_the_text_that_still_names_it(town):
-    alert, clerk = send_alert(f"Stop {OLD}", OLD), Clerk(["yes"])
-    clerk.ask_text = lambda _question, initial: initial.replace(OLD, NEW)
-    with prompted(clerk):
-        town.ok(f"fix {alert} targets={NEW}", "Karimov")
-    assert town.json(f"show {alert}", "Karimov")["fields"]["instruction"] == f"Stop {NEW}"
-    assert f"still names «{NEW}»" in " ".join(town.ok(f"fix {alert} targets={OTHER} --yes", "Karimov").split())
-
-
 def test_update_asks_about_its_targets_before_it_is_confirmed_and_says_what_it_adds(town):
     alert = send_alert("Stop it.", OLD)
-    with saying("yes") as questions:
+    with prompted(Typist(["", "yes"])) as questions:
         printed = town.ok(f"alert send --update {alert} 'Stop it. And {NEW} too'", "Karimov")
-    assert (NEW in questions[0], printed.partition("This replaces")[2].count(NEW) > 1) == (True, True), printed
+    assert (OLD in questions[1], printed.partition("This replaces")[2].count(NEW) > 1) == (True, True), printed
     [update] = town.json(f"show {alert}", "Karimov")["followed_by"]
     lines = describe_earlier_alerts(town.json(f"show {update['id']}", "Karimov"))
     assert lines == [f"added: And {NEW} too", f"now wanted too: {NEW}"], printed

@@ -2,8 +2,8 @@
 
 import pytest
 
-from node.app.writing.other_targets import offer_other_names
 from node.app.writing.read import read_record
+from node.app.writing.target_checklist import settle_targets
 from protocol.body import parse_record
 from tests.support.write_path import ALERT, add, as_person, as_script, session_of
 
@@ -26,7 +26,7 @@ def offer(targets, readers=None, **more):
     """Return the targets that would be signed."""
     session = session_of(why="case 7")
     alert = read_record(session, "alert", {**ALERT, "targets": targets, **more}, readers=readers)
-    return parse_record(offer_other_names(session, alert).draft[1]).fields["targets"]
+    return parse_record(settle_targets(session, alert).draft[1]).fields["targets"]
 
 
 def list_offered(seen):
@@ -36,9 +36,9 @@ def list_offered(seen):
 
 @pytest.mark.medium
 def test_alert_wants_the_typed_targets_and_each_name_that_the_officer_accepts(person):
-    with as_person("yes", "no", "yes") as seen:
+    with as_person("3 5", "") as seen:
         assert offer(["01A777BC", KARIMOVA]) == ["01A777BC", KARIMOVA, TURSUNOVA, NAZAROVA]
-    assert seen.questions == [f"Add «{name}» to the targets?" for name in (TURSUNOVA, OLIMOVA, NAZAROVA)]
+    assert [row.text for row in seen.checklist.rows if not row.is_ticked] == [TURSUNOVA, OLIMOVA, NAZAROVA]
 
 
 @pytest.mark.medium
@@ -55,9 +55,9 @@ def test_script_is_told_each_name_with_its_source_and_its_doubt_and_none_is_adde
 
 def test_no_more_names_are_asked_about_once_the_alert_has_200_targets(person):
     targets = [KARIMOVA, *(f"01A{number:03}BC" for number in range(198))]
-    with as_person("yes") as seen:
+    with as_person("200", "") as seen:
         assert offer(targets) == [*targets, TURSUNOVA]
-    assert list_offered(seen) == [TURSUNOVA, OLIMOVA, NAZAROVA]
+    assert len(seen.checklist.rows) == 200
 
 
 @pytest.mark.parametrize(

@@ -87,9 +87,9 @@ def test_operation_that_is_moved_into_another_is_told_of_the_overlap(town, chang
 
 def test_plate_that_is_only_in_an_alerts_text_gets_a_warning_whenever_it_comes_to_that(town):
     alert = send_alert()
-    assert ONLY_IN_TEXT in town.ok(f"fix {alert} 'instruction=Stop 01A777BC'", "Karimov")
-    assert ONLY_IN_TEXT not in town.ok(f"fix {alert} targets=01A777BC", "Karimov")
-    assert ONLY_IN_TEXT in town.ok(f"fix {alert} --unset targets", "Karimov")
+    assert ONLY_IN_TEXT not in town.ok(f"fix {alert} 'instruction=Stop 01A777BC'", "Karimov")
+    assert ONLY_IN_TEXT in town.ok(f"fix {alert} targets=01A778BC --allow not-wanted", "Karimov")
+    assert ONLY_IN_TEXT not in town.ok(f"fix {alert} targets+=01A777BC", "Karimov")
 
 
 def test_cancelled_alert_takes_no_more_targets_or_addressees_but_can_be_discussed(town):
@@ -192,8 +192,10 @@ def test_corrected_amount_is_told_only_of_a_stated_mass_that_stays(town):
 
 
 def test_import_names_a_plate_that_cameras_do_not_get_without_a_command_for_each_row(town):
-    Path("alerts.csv").write_text("kind,status,to,instruction\nalert,actual,scc-hq,Stop 01A888BC\n")
-    Path("alerts.toml").write_text('[fields]\nkind="kind"\nstatus="status"\nto="to"\ninstruction="instruction"\n')
+    Path("alerts.csv").write_text("kind,status,to,instruction,target\nalert,actual,scc-hq,Stop 01A888BC,01A889BC\n")
+    Path("alerts.toml").write_text(
+        '[fields]\nkind="kind"\nstatus="status"\nto="to"\ninstruction="instruction"\ntargets="target"\n'
+    )
     imported = town.ok("import alerts.csv --type alert --map alerts.toml --yes", "Karimov")
     assert "1 written" in imported
     assert (imported.count(f"01A888BC: {ONLY_IN_TEXT}"), "hamkor fix" in imported) == (1, False)

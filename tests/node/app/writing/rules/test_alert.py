@@ -172,15 +172,17 @@ def test_alert_that_was_cancelled_too_stays_ended_when_its_retraction_is_undone(
 
 def test_plates_that_are_only_in_the_text_are_pointed_out():
     fields = {"kind": "alert", "status": "actual", "to": ["scc-hq"], "instruction": "Stop 01A111BC and 01A222BC"}
+    assert tell(KARIMOV.draft_record("alert", **fields)) == [], "an alert without targets wants them"
+    fields["targets"] = ["01A333BC"]
     warning = (
         "01A111BC, 01A222BC: only in the text, so not on the wanted list for cameras. "
-        "To add it: hamkor fix abababa targets=01A111BC,01A222BC"
+        "To add it: hamkor fix abababa targets+=01A111BC,01A222BC"
     )
     alert = KARIMOV.draft_record("alert", **fields)
     assert tell(alert) == [warning]
     assert tell(imported(alert)) == []
     assert tell(KARIMOV.draft_record("alert", **fields | {"kind": "cancel"})) == []
-    assert tell(KARIMOV.draft_record("alert", **fields, targets=MORE_TARGETS)) == []
+    assert tell(KARIMOV.draft_record("alert", **fields | {"targets": MORE_TARGETS})) == []
     assert tell(KARIMOV.draft_fix(KARIMOV.sign(alert), to=MORE_UNITS)) == []
 
 
@@ -193,7 +195,7 @@ def test_other_names_are_offered_only_for_a_typed_alert_that_wants_the_person(na
     with listening(answer=True) as person:
         completed, *completed_others = KARIMOV.rules("alert").complete([alert, *others])
     assert completed.fields["targets"] == ["01A111BC", name, f"{other_name} 1979"]
-    assert (completed_others, person.questions) == (others, [f"Add «{other_name} 1979» to the targets?"])
+    assert (completed_others, person.questions) == (others, ["Who and what is wanted"])
 
 
 def test_update_may_drop_a_target_or_words_of_the_text_without_a_question():
