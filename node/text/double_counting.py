@@ -7,6 +7,7 @@ from node.text.i18n import _
 from node.text.labels import code_label, item_text, label, stated_mass_text
 from node.text.notices import Notice
 from node.text.prompter import notice_text
+from node.text.summaries import with_protections
 from protocol import list_limits
 
 if TYPE_CHECKING:
@@ -22,7 +23,10 @@ def uncounted_notices(stats: "StatsAnswer | UncountedDrugs") -> list[Notice]:
     advice = _("An officer of {agency} can add it: hamkor fix {counted}")
     listed = cut_list(stats.get("uncounted", []), list_limits.DOUBLE_REPORTS, "--json")
     notices = [
-        Notice(text.format(drugs=", ".join(map(item_text, row["items"])), **row), advice.format(**row))
+        Notice(
+            with_protections(row, text.format(drugs=", ".join(map(item_text, row["items"])), **row)),
+            advice.format(**row),
+        )
         for row in listed.rows
     ]
     return [
@@ -51,10 +55,12 @@ def _differing_notices(stats: "StatsAnswer | UncountedDrugs") -> list[Notice]:
         values = {"report": row["report"], "counted": row["counted"], **_describe_sides(row)}
         if row["report"] == row["counted"]:
             text = _("IN CONFLICT: {counted} is counted with {ours}, but another correction says {theirs}.")
-            notices.append(Notice(text.format(**values), command=f"hamkor conflicts {row['counted']}"))
+            notices.append(
+                Notice(with_protections(row, text.format(**values)), command=f"hamkor conflicts {row['counted']}")
+            )
         else:
             text = _("REPORTS DISAGREE: {counted} is counted with {ours}, but report {report} says {theirs}.")
-            notices.append(Notice(text.format(**values)))
+            notices.append(Notice(with_protections(row, text.format(**values))))
     return [*notices, *listed.notices()]
 
 
@@ -64,7 +70,8 @@ def _conflict_notices(stats: "StatsAnswer | UncountedDrugs") -> list[Notice]:
     text = _("IN CONFLICT: {counted} is counted with {ours}, but another correction says {theirs}.")
     notices = [
         Notice(
-            text.format(counted=row["counted"], **_describe_values(row)), command=f"hamkor conflicts {row['counted']}"
+            with_protections(row, text.format(counted=row["counted"], **_describe_values(row))),
+            command=f"hamkor conflicts {row['counted']}",
         )
         for row in listed.rows
     ]

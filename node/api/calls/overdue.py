@@ -2,7 +2,7 @@
 
 from typing import NotRequired
 
-from node.api.calls.rows import SealedCoverage
+from node.api.calls.rows import SealedCoverage, SilentNode
 from node.api.calls.states import StateRow
 from node.api.request import NodeRequest
 from node.api.table import RequestSpec
@@ -11,6 +11,7 @@ from node.api.table import RequestSpec
 class OverdueAnswer(SealedCoverage):
     rows: list[StateRow]  # each with "overdue"
     total: int
+    not_heard: list[SilentNode]
     marked_left_out: int  # marked cases and exhibits, which may be overdue too, if no purpose was given
     closed: int  # records that are left out, because their review is so long overdue that they are closed
     # The node logs and removes these:

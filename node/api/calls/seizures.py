@@ -41,6 +41,7 @@ class UncountedItems(TypedDict):
     counted: str
     agency: str  # of the report that is counted
     items: list[Fields]  # "substance", "amount" and "unit", as far as they are given
+    sealed: NotRequired[bool]  # it quotes a sealed report
 
 
 class DifferingAmounts(TypedDict):
@@ -50,6 +51,7 @@ class DifferingAmounts(TypedDict):
     counted: str
     items: list[Fields]  # as in `UncountedItems`
     counted_items: list[Fields]
+    sealed: NotRequired[bool]
 
 
 class MovingConflict(TypedDict):
@@ -59,6 +61,7 @@ class MovingConflict(TypedDict):
     field: str
     value: FieldValue  # that the figures take
     other: FieldValue
+    sealed: NotRequired[bool]
 
 
 class UncountedDrugs(TypedDict):

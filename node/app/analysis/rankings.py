@@ -37,7 +37,7 @@ class Connection(NamedTuple):
     first_ms: int
     last_ms: int
     is_name_only: bool  # some of the records lack a year of birth, so they may be about namesakes
-    is_sealed: bool  # all of the records are
+    is_sealed: bool  # the list would not have it without the sealed records
     wanted: str = ""  # "wanted" or "possibly_wanted"
 
     def describe_for_programs(self) -> dict[str, Any]:
@@ -73,7 +73,9 @@ def rank_subjects(session: Session, node: Node, kind: str, words: str, *, shared
     if kind == "person":
         groups = (person for namesakes in groups for person in _tell_apart(namesakes))
     groups = sorted((group for group in groups if not shared or len({row[_AGENCY] for row in group}) > 1), key=_rank)
-    connections, notices = _compare_with_wanted(session, node, [_to_connection(kind, one) for one in groups[:limit]])
+    connections, notices = _compare_with_wanted(
+        session, node, [_to_connection(kind, one, is_shared=shared) for one in groups[:limit]]
+    )
     return Ranking(kind, query, cut_by_option(connections, len(groups)), notices, answer["marked_left_out"])
 
 
@@ -109,7 +111,7 @@ def _tell_apart(namesakes: list[_Mention]) -> Iterator[list[_Mention]]:
     yield from ([mention for described in person for mention in by_description[described]] for person in persons)
 
 
-def _to_connection(kind: str, mentions: Sequence[_Mention]) -> Connection:
+def _to_connection(kind: str, mentions: Sequence[_Mention], *, is_shared: bool) -> Connection:
     seizure_count, record_count, key, born = _rank(mentions)
     if kind == "person":
         texts = Counter(mention[_TEXT] for mention in mentions)
@@ -119,7 +121,8 @@ def _to_connection(kind: str, mentions: Sequence[_Mention]) -> Connection:
     times_ms = [mention[_AT_MS] for mention in mentions]
     is_name_only = kind == "person" and not all(mention[_BORN] for mention in mentions)
     agencies = sorted({mention[_AGENCY] for mention in mentions})
-    is_sealed = all(mention[_IS_SEALED] for mention in mentions)
+    plain_agencies = {mention[_AGENCY] for mention in mentions if not mention[_IS_SEALED]}
+    is_sealed = len(plain_agencies) < (2 if is_shared else 1)
     return Connection(
         subject,
         -seizure_count,

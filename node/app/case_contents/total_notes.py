@@ -1,6 +1,6 @@
 """Says what a total of some seizures leaves out or may count twice, in the words of the figures."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
 from ledger.search.disagreements import compare_amounts, describe_items, list_uncounted
@@ -11,13 +11,38 @@ from node.api.calls.states import StateRow
 from node.app.case_contents.contents import CaseContents
 from node.app.case_contents.exhibits import Report, event_of
 from node.text.double_counting import possible_double_notices, uncounted_notices
+from node.text.i18n import _
+from node.text.labels import item_text
 from node.text.notices import Notice
+from node.text.summaries import list_protections, with_protections
 
 
-def explain_total(contents: CaseContents) -> list[Notice]:
-    counted = {event_of(row): row for row in contents.count_seizures_once()}
-    pairs = [(row, counted[event_of(row)]) for row in contents.joint_reports if event_of(row) in counted]
-    return [*describe_second_reports(pairs), *possible_double_notices(_find_possible_doubles([*counted.values()]))]
+def explain_total(contents: CaseContents, *, is_printed: bool) -> list[Notice]:
+    """A report outside the case is no part of its printed file, unless that costs the file no further protection."""
+    in_total = {event_of(row): row for row in contents.count_seizures_once()}
+    member_ids = {row["id"] for row in contents.seizures}
+    pairs = [
+        (row, in_total[event_of(row)])
+        for row in contents.joint_reports
+        if event_of(row) in in_total and (row["id"] in member_ids or not (is_printed and list_protections(row)))
+    ]
+    return [
+        *describe_second_reports(pair for pair in pairs if "counted_as" not in pair[1]),
+        *_describe_other_figures(pair for pair in pairs if "counted_as" in pair[1]),
+        *possible_double_notices(_find_possible_doubles([*in_total.values()])),
+    ]
+
+
+def _describe_other_figures(pairs: Iterable[tuple[Report, Report]]) -> Iterator[Notice]:
+    """Name what other reports say of a seizure of which the case has only a second report."""
+    text = _("This total has report {own}. Report {other} of the same seizure says {drugs}.")
+    for other, own in pairs:
+        items, own_items = (describe_items(row["fields"].get("items")) for row in (other, own))
+        if list_uncounted(items, own_items) or list_uncounted(own_items, items) or compare_amounts(items, own_items):
+            sentence = text.format(own=own["short"], other=other["short"], drugs=", ".join(map(item_text, items)))
+            if "counted_as" not in other:
+                sentence += f" {_('Figures count that one.')}"
+            yield Notice(with_protections(other, sentence))
 
 
 def describe_second_reports(pairs: Iterable[tuple[Report | ShowAnswer, Report | ShowAnswer]]) -> list[Notice]:
@@ -25,7 +50,8 @@ def describe_second_reports(pairs: Iterable[tuple[Report | ShowAnswer, Report | 
     found: dict[str, Any] = {"uncounted": [], "differing": []}
     for second, counted in pairs:
         items, counted_items = (describe_items(row["fields"].get("items")) for row in (second, counted))
-        names = {"report": second["short"], "counted": counted["short"]}
+        names: dict[str, Any] = {"report": second["short"], "counted": counted["short"]}
+        names["sealed"] = bool(second.get("sealed") or counted.get("sealed"))
         if uncounted := list_uncounted(items, counted_items):
             found["uncounted"].append({**names, "agency": counted["author"]["agency"], "items": uncounted})
         if amounts := compare_amounts(items, counted_items):

@@ -19,7 +19,7 @@ from node.api.row_state import cause_in, is_withdrawn
 from node.app.case_contents.alerts import CaseAlert, CaseAlerts, find_case_alerts
 from node.app.case_contents.contents import CaseContents, load_case_contents
 from node.app.case_contents.exhibit_condition import last_condition
-from node.app.case_contents.exhibits import Report, event_of
+from node.app.case_contents.exhibits import event_of
 from node.app.case_contents.open_items import CaseTask, describe_conflicts, list_open_items
 from node.app.case_contents.pursuit import Pursuit, load_pursuit
 from node.app.case_contents.total_notes import explain_total
@@ -44,7 +44,7 @@ from node.text.holder_statements import (
 from node.text.i18n import _
 from node.text.labels import answer_text, describe_item, page_lines, qualifiers_text, step_label, value_text
 from node.text.record_state import sender_name
-from node.text.summaries import row_text
+from node.text.summaries import row_text, with_protections
 from node.text.uncounted import warn_of_missing
 
 # Each with the field that has its text.
@@ -67,7 +67,7 @@ class CaseFile:
     events: Sequence[RecordEvent]  # the oldest first
     seized: Sequence[str]  # the total of each drug
     total_notes: Sequence[str]  # what that leaves out, or may count twice
-    joint_reports: Sequence[Report]  # of which those notes may tell
+    printed_total_notes: Sequence[str]
     second_reports: Mapping[str, str]  # by id: the short id of the report that is in the total in its place
     files: Sequence[tuple[ShowAnswer, FileRow]]  # of the case and of all its records
     by_name_ids: Collection[str]  # the members that may be about a namesake
@@ -126,8 +126,8 @@ def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
         records=contents.records,
         events=sorted(_list_events(contents, pursuit), key=lambda event: (event.at_ms, event.row["id"])),
         seized=_describe_totals(counted),
-        total_notes=_explain_total(contents),
-        joint_reports=contents.joint_reports,
+        total_notes=_explain_total(contents, is_printed=False),
+        printed_total_notes=_explain_total(contents, is_printed=True),
         second_reports=_list_second_reports(contents),
         files=contents.files,
         by_name_ids=by_name_ids,
@@ -144,10 +144,13 @@ def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
     )
 
 
-def _explain_total(contents: CaseContents) -> list[str]:
-    disputed = (row for row in contents.count_seizures_once() if "items" in (row["conflicts"] or ()))
-    conflicts = (f"{row['short']}: {text}" for row in disputed for text in describe_conflicts(row))
-    return [*(notice.text for notice in explain_total(contents)), *conflicts]
+def _explain_total(contents: CaseContents, *, is_printed: bool) -> list[str]:
+    conflicts = (
+        with_protections(row, f"{row['short']}: {text}")
+        for row in contents.count_seizures_once()
+        for text in describe_conflicts(row, only="items")
+    )
+    return [*(notice.text for notice in explain_total(contents, is_printed=is_printed)), *conflicts]
 
 
 def _list_second_reports(contents: CaseContents) -> dict[str, str]:
@@ -258,12 +261,15 @@ def _statement_events(exhibit: ExhibitRow, record: ShowAnswer) -> Iterator[Recor
 
 
 def _describe_totals(seizures: Sequence[StateRow]) -> list[str]:
-    """Return the total of each drug as text."""
+    """Return the total of each drug as text, with a label if only sealed seizures have that drug."""
     lines = []
+    plain = {total.substance for total in add_up_drugs(row["fields"] for row in seizures if not row.get("sealed"))}
     for total in sorted(add_up_drugs(seizure["fields"] for seizure in seizures)):
         amount, unit = total.for_reader()
         text = describe_item({"substance": total.substance, "amount": amount, "unit": unit})
-        lines.append(text + qualifiers_text(total.qualifiers))
+        lines.append(
+            with_protections({"sealed": total.substance not in plain}, text + qualifiers_text(total.qualifiers))
+        )
     return lines
 
 

@@ -1,5 +1,7 @@
 """The case file as a document to print, with the id and signer of each record."""
 
+from dataclasses import replace
+
 from ledger.records.handling import strictest
 from node.api.calls.records import FileRow, ShowAnswer
 from node.api.calls.rows import RecordRow
@@ -33,8 +35,7 @@ def render_case_file(
         row["id"]: row
         for row in (case, *case_file.earlier_cases, *case_file.story_rows, *case_file.exhibits, *case_file.alerts)
     }
-    noted = [row for row in case_file.joint_reports if any(row["short"] in note for note in case_file.total_notes)]
-    quoted = (*rows.values(), *noted, *(event.row for event in case_file.events))
+    quoted = (*rows.values(), *(event.row for event in case_file.events))
     unmasked_rows = [row for row in quoted if not row.get("masked")]
     is_sealed = any(row.get("sealed") for row in unmasked_rows) or any(file.get("sealed") for _row, file in attached)
     mark = marked_words(strictest(*(row["marked"] for row in unmasked_rows)), sealed=is_sealed, translate=_)
@@ -59,7 +60,7 @@ def render_case_file(
         f'<p class="note">{escaped(authorship)}</p>',
         *(f'<p class="warning">{escaped(sentence)}</p>' for sentence in state_sentences(case, now_ms)),
         *(f"<p><b>{escaped(label(name))}:</b> {escaped(page_lines(name, text))}</p>" for name, text in fields.items()),
-        *map(_render_section, list_sections(case_file, now_ms)),
+        *map(_render_section, list_sections(replace(case_file, total_notes=case_file.printed_total_notes), now_ms)),
         section(_("Attached files"), files_table) if files else "",
         section(
             _("Who signed what"), table(("id", _("type"), _("signed by"), _("time")), signatures, ("s", "", "", "s"))

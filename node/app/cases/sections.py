@@ -44,7 +44,6 @@ def list_sections(case_file: CaseFile, now_ms: int, rows_max: int | None = None,
     staying = [_exhibit_line(row) for row in case_file.staying_exhibits]
     alerts = [CaseLine("", _describe_alert(row), sender_name(row), row["short"]) for row in case_file.alerts]
     conflicts = {row["id"]: [*describe_conflicts(row)] for row in case_file.records if not row["retracted"]}
-    totals += (CaseLine("", note) for note in case_file.total_notes)
     history = [
         _event_line(event, case_file.caveat_of(event), *(() if event.is_step else conflicts.get(event.row["id"], ())))
         for event in case_file.events
@@ -69,6 +68,7 @@ def list_sections(case_file: CaseFile, now_ms: int, rows_max: int | None = None,
     ]
     sections = [
         CaseSection(_("Seized so far"), cut_list(totals, None)),
+        CaseSection(_("About this total"), cut_list([CaseLine("", note) for note in case_file.total_notes], None)),
         *(CaseSection(title, cut_list(lines, rows_max, more)) for title, lines in lists),
     ]
     return [section for section in sections if section.lines.total]
@@ -105,7 +105,8 @@ def _request_line(row: RfiRow, now_ms: int) -> CaseLine:
 def _associate_line(associate: Associate) -> CaseLine:
     caveat = _("name only") if associate.is_name_only else ""
     details = (associate.role, caveat, _("records: {count}").format(count=associate.count))
-    return CaseLine("", associate.subject.text, " · ".join(filter(None, details)))
+    text = with_protections({"sealed": associate.is_sealed}, associate.subject.text)
+    return CaseLine("", text, " · ".join(filter(None, details)))
 
 
 def _describe_alert(alert: CaseAlert) -> str:

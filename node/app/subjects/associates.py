@@ -18,6 +18,7 @@ class Associate:
     count: int  # of the records
     last_day: str
     role: str  # such as "suspect" or "white Chevrolet Cobalt"; "" if no record says
+    is_sealed: bool = False  # only sealed records name it
 
     @property
     def is_name_only(self) -> bool:
@@ -34,14 +35,19 @@ def count_associates(
     """
     days: dict[Subject, list[str]] = {}
     roles: dict[Subject, str] = {}
+    in_plain: set[Subject] = set()
     # The latest description counts.
     for record in sorted(records, key=lambda record: (record["time_ms"], record["id"])):
         mentions = mentions_by_id[record["id"]] if mentions_by_id else mentions_in(record["fields"])
         day = event_and_writing_days(record)[0]
         for subject, mention in {mention.subject: mention for mention in mentions}.items():
             days.setdefault(subject, []).append(day)
+            in_plain.update(() if record.get("sealed") else [subject])
             roles[subject] = describe_subject(record, mention) or roles.get(subject) or _describe_tie(mention)
-    associates = [Associate(subject, len(seen), max(seen), roles[subject]) for subject, seen in days.items()]
+    associates = [
+        Associate(subject, len(seen), max(seen), roles[subject], subject not in in_plain)
+        for subject, seen in days.items()
+    ]
     return sorted(associates, key=lambda associate: (associate.count, associate.last_day), reverse=True)
 
 

@@ -57,6 +57,11 @@ class LinkedReports:
         )
         return {other for pair in pairs if record in pair for other in pair}
 
+    def as_if_agreed(self, agency: str) -> "LinkedReports":
+        """Return the reports as they will be once their writers agree to what this agency has said."""
+        writers = frozenset(report["author"]["agency"] for report in self.reports.values())
+        return replace(self, links={pair: by | writers if agency in by else by for pair, by in self.links.items()})
+
     def _standings(self) -> dict[bytes, SeizureReport]:
         standings = {}
         for record, report in self.reports.items():
@@ -109,16 +114,20 @@ def describe_figures(item_lists: Iterable[Value]) -> str:
 
 
 def describe_joining(session: Session, records: Iterable[bytes], *, opens_key: bool) -> list[Notice]:
-    """Say what the figures lose, now that these reports are joined to others."""
+    """Say what the figures lose by the joining of these reports, even if the other unit has yet to agree to it."""
     pairs: dict[bytes, tuple[ShowAnswer, ShowAnswer]] = {}
+    is_pending = False
     session.memory.opened.clear()  # what was decrypted before lacks the new links
     with suppress(HamkorError), session.node() as node, node.coverage.unchanged():  # they are signed in any case
         for record in records:
             linked = load_linked_reports(ReadingNode(session, node, opens_key=opens_key), record, session.purpose())
-            if record in linked.reports and (counted := linked.counted_for(record)):
-                seconds = (one for one in linked.group_of(record) if linked.reports[one].get("retracted") is None)
-                pairs |= {second: (linked.reports[second], linked.reports[counted]) for second in sorted(seconds)}
-    return describe_second_reports(pairs.values())
+            agreed = linked.as_if_agreed(session.key[1].agency)
+            if record in agreed.reports and (counted := agreed.counted_for(record)):
+                is_pending |= agreed.group_of(record) != linked.group_of(record)
+                seconds = (one for one in agreed.group_of(record) if agreed.reports[one].get("retracted") is None)
+                pairs |= {second: (agreed.reports[second], agreed.reports[counted]) for second in sorted(seconds)}
+    notices = describe_second_reports(pairs.values())
+    return [Notice(_("Once both units have answered:")), *notices] if notices and is_pending else notices
 
 
 def describe_splits(session: Session, rows: Sequence[ErasureAnswer]) -> list[Notice]:

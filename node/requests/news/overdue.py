@@ -21,6 +21,7 @@ def overdue(sources: Sources, request: OverdueRequest) -> OverdueAnswer:
     return {
         "rows": rows,
         "total": len(duties),
+        "not_heard": sources.absent(),
         "closed": sources.reviews.closed(()),
         "counted": [record for record, mark in marks.items() if mark],
         **sources.access.count_marked(sum(map(sources.index.marked, TYPES_WITH_HIDDEN_DUTIES))),

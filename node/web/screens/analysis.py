@@ -80,7 +80,11 @@ class _Screen:
 
     def load_items(self, node: Node) -> CountedItems:
         by = read_groupings([name for name in (self.question.rows, self.question.columns) if name])
-        return load_counted_items(self.call.session, node, self.words, by, compares=by[0] not in PERIODS)
+        items = load_counted_items(self.call.session, node, self.words, by, compares=by[0] not in PERIODS)
+        # She has chosen it from the screen's menu, which has the labels of protected records too.
+        if self.call.session.omits_sealed and not {*items.by} <= {*GROUPINGS, *items.stats.answer["own_fields"]}:
+            raise UsageError("only sealed or marked seizures have this field, so it cannot go on paper or into a file")
+        return items
 
     def load_ranking(self, node: Node, limit: int | None) -> Ranking:
         kind, shared = (
@@ -108,6 +112,8 @@ def analysis(call: PageCall) -> Response:
             ranking = screen.load_ranking(node, list_limits.REPORT_ROWS if is_whole else list_limits.PAGE_CONNECTIONS)
             items = screen.load_items(node)  # last, so that the screen's count of marked records is that of seizures
     except UsageError as error:
+        if call.part("paper"):
+            screen.question = AnalystQuestion()
         return call.screen("analysis", **chosen, problem=notice_text(notice_of(error)))
     table, stats = items.tabulate(), items.stats
     rows = cut_list(table.rows, list_limits.REPORT_ROWS if is_whole else list_limits.PAGE_GROUPS)

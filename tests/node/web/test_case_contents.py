@@ -69,12 +69,15 @@ def test_drug_of_the_uncounted_report_is_named_at_the_joining_and_beside_the_tot
     case = open_case(units, first, second)
     assert all("possibly the same seizure, counted twice" in text for text in outputs(units, window, case))
     answers = [str(units.run(officer, "same", first, second)) for officer in ("tosheva", "karimov")]
-    assert ["NOT COUNTED: opium 2 kg" in answer for answer in answers] == [False, True]
+    assert ["NOT COUNTED: opium 2 kg" in answer for answer in answers] == [True, True]
+    assert ["Once both units have answered" in answer for answer in answers] == [True, False]
     for text in outputs(units, window, case):
         assert f"NOT COUNTED: opium 2 kg. Report {second[:7]}" in text
         assert (f"not counted: a second report of {first[:7]}" in text, "counted twice" in text) == (True, False)
     assert all("NOT COUNTED: opium" in text for text in outputs(units, window, open_case(units, first)))
-    assert not any("NOT COUNTED" in text for text in outputs(units, window, open_case(units, second)))
+    for text in outputs(units, window, open_case(units, second)):
+        assert "NOT COUNTED" not in text
+        assert "of the same seizure says heroin 500 g. Figures count that one." in text
 
 
 def test_reports_that_differ_are_one_seizure_only_by_a_claim_that_no_writer_denies(units, window):
@@ -87,15 +90,24 @@ def test_reports_that_differ_are_one_seizure_only_by_a_claim_that_no_writer_deni
         assert ("counted twice" in outputs(units, window, case)[1]) == is_doubtful
 
 
-def test_paper_that_names_a_sealed_second_report_is_sealed(units, window):
+def test_sealed_report_outside_a_plain_case_is_labelled_on_screens_and_left_off_paper(units, window):
     first = seize(units, "karimov", "2026-05-05", "geroin 500 g")
     second = seize(units, "tosheva", "2026-05-05", "geroin 500 g; kokain 2 kg", "--to=imt-4,oct", "--yes")
     case = open_case(units, first)
     assert "SEALED" not in outputs(units, window, case)[1]
     for officer in ("tosheva", "karimov"):
         units.write(officer, "same", second, first)
-    paper = outputs(units, window, case)[1]
-    assert ("NOT COUNTED: cocaine" in paper, "SEALED" in paper) == (True, True)
+    screen, paper, _terminal = outputs(units, window, case)
+    assert ("[sealed] NOT COUNTED: cocaine" in screen, "cocaine" in paper, "SEALED" in paper) == (True, False, False)
+    assert [row["sealed"] for row in units.run("tosheva", "stats", "2026-05")["uncounted"]] == [True]
+
+
+def test_drug_and_plate_of_a_sealed_member_are_labelled(units, window):
+    plain = seize(units, "tosheva", "2026-06-05", "geroin 5 g", "vehicles=80A555AA")
+    sealed = seize(units, "tosheva", "2026-06-07", "kokain 777 g", "vehicles=80A777AA", "--to=imt-4,oct", "--yes")
+    screen, paper, _terminal = outputs(units, window, open_case(units, plain, sealed))
+    assert ("[sealed] cocaine 777 g" in screen, "[sealed] heroin" in screen) == (True, False)
+    assert ("[sealed] 80A777AA" in paper, "[sealed] 80A555AA" in paper) == (True, False)
 
 
 @pytest.mark.parametrize("type_name", ["seizure", "rfi"])
@@ -114,3 +126,27 @@ def test_record_about_a_marked_alerts_target_has_that_mark(units, window, type_n
     alert = ("kind=alert", "status=actual", "to=imt-4", "instruction=Stop", f"targets={plate}", "handling.tlp=AMBER")
     units.write("karimov", "add", "alert", *alert)
     assert form_inputs(window.follow(f"{window.send('/find', {'words': plate})}/new/{type_name}"))[":tlp"] == ["AMBER"]
+
+
+def test_label_of_a_sealed_records_own_field_stays_off_paper(units, window):
+    seize(units, "tosheva", "2026-07-05", "geroin 5 g", "own.zzlabel=x", "--to=imt-4,oct", "--yes")
+    period = {"kind": "dates", "first": "2026-07-01", "last": "2026-07-31"}
+    address = window.send("/analysis", {"rows": "own.zzlabel", **period})
+    assert "zzlabel" in window.get(address)
+    paper = window.get(f"{address}&paper=1")
+    assert ("zzlabel" in paper, "cannot go on paper" in paper) == (False, True)
+
+
+def test_connection_that_only_a_sealed_record_makes_is_labelled(units, window):
+    seize(units, "karimov", "2026-08-05", "geroin 5 g", "phones=901112233")
+    seize(units, "tosheva", "2026-08-07", "opiy 5 g", "phones=901112233", "--to=imt-4,oct", "--yes")
+    answers = (units.run("tosheva", "stats", "2026-08", "--by=phone", *more) for more in (["--shared"], []))
+    assert [answer["rows"][0].get("sealed") for answer in answers] == [True, None]
+
+
+def test_figures_that_count_a_marked_seizure_bear_its_mark(units, window):
+    seize(units, "tosheva", "2026-09-05", "geroin 5 g", "handling.tlp=AMBER")
+    window.send("/purpose", {"why": "report", ":back": "/picture?kind=month&first=20260901"})
+    window.send("/picture/export?kind=month&first=20260901", {"format": "csv"})
+    path = max((units.folder / "hamkor-saved").glob("*.csv"), key=lambda path: path.stat().st_mtime_ns)
+    assert "TLP:AMBER" in path.read_text("utf-8-sig").splitlines()[0]

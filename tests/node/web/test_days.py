@@ -179,5 +179,5 @@ def test_file_says_that_it_counts_a_sealed_record_and_lacks_its_text(units: Unit
     path = max((units.folder / "hamkor-saved").glob("*.csv"), key=lambda path: path.stat().st_mtime_ns)
     text = path.read_text("utf-8-sig")
     assert "include sealed or marked records" in screen
-    assert text.startswith("These figures include sealed")
+    assert re.match(r"SEALED\W+These figures include sealed", text)
     assert ("Total,1,9," in text, "Burgut" in text, path.stat().st_mode & 0o077) == (True, False, 0)

@@ -25,6 +25,7 @@ from node.text.i18n import _
 from node.text.labels import in_words
 from node.text.prompter import shows_codes
 from node.text.record_state import rivals_sentence
+from node.text.summaries import with_protections
 from protocol import list_limits
 
 
@@ -83,7 +84,8 @@ def _print_group(group: ProposalGroup) -> None:
 
 def _print_record(row: ConflictRow) -> None:
     """Print a record's line, and below it its rival updates, its competing values and its proposals."""
-    say_row(f"{row['short']}  {format_type(row)}  {row['agency']}  {masked_text(row) or in_words(row['summary'])}")
+    text = with_protections(row, masked_text(row) or in_words(row["summary"]))
+    say_row(f"{row['short']}  {format_type(row)}  {row['agency']}  {text}")
     if rivals := row.get("rivals"):
         say_row(f"    {rivals_sentence(rivals)}: hamkor alert send --update {row['short']}")
     for conflict in worded_conflicts(row):

@@ -40,6 +40,10 @@ def test_answer_beside_a_marked_case_is_incomplete_whether_or_not_that_is_overdu
     assert run(net, "mia", "due", "--why", "duty officer")[0] == (0 if "deadline" in fields else 1)
 
 
+def test_due_names_the_nodes_that_it_has_not_heard_from(net):
+    assert run_json(net, "mia", "due")["not_heard"] == run_json(net, "mia", "stats")["not_heard"] != []
+
+
 def test_marked_case_that_is_only_counted_is_logged_as_read(net):
     client = net.client("mia")
     client.add("case", LATE_CASE | {"deadline": "2025-01-01"})
