@@ -121,6 +121,7 @@ TYPES: Final[Mapping[str, str]] = {
     "sop": noted("procedure"),
     "vehicle": noted("vehicle"),
 }
+DAILY_TYPES: Final = ("seizure", "rfi", "alert", "intel", "person", "vehicle", "phone")  # offered before the others
 _STEPS: Final[Mapping[str, str]] = {
     "tell": noted("shared"),
     "comment": noted("comment"),
@@ -207,6 +208,9 @@ _CODE_LABELS: Final[Mapping[str, str]] = {  # the codes that need their own entr
     "account": noted("holder's record"), "dried": noted("dried"), "stolen": noted("stolen"),
 }  # fmt: skip
 _DONE_WORDS: Final = ("Done", "Bajarildi", "Выполнено")  # as they have been signed, so they never change
+_POINTER: Final = LazyPattern(  # likewise
+    r"(?:The answer is sealed|Ответ зашифрованный|Javob shifrlangan): hamkor (?:--home .+ )?show ([0-9a-f]{10})"
+)
 _ID_DIGITS: Final = 7  # shown of a linked record's id
 GIST: Final = (  # the fields that say what a record is about, in the order in which they are shown
     "items",
@@ -401,8 +405,16 @@ def says_done(answer: str) -> bool:
     return answer.partition(": ")[0] in _DONE_WORDS
 
 
+def find_sealed_answer(answer: str) -> str:
+    """Return the beginning of a sealed reply's id, if this plain reply only points to it; otherwise ""."""
+    pointer = _POINTER.fullmatch(answer)
+    return pointer[1] if pointer else ""
+
+
 def answer_text(answer: str) -> str:
-    """Return a reply with that word in the reader's language. The officer's remark stays as it is."""
+    """Return a reply with hamkor's own words in the reader's language. The officer's remark stays as it is."""
+    if find_sealed_answer(answer) and not shows_codes():
+        return _("given in a sealed entry")
     _word, colon, remark = answer.partition(": ")
     return _("Done") + colon + remark if says_done(answer) else answer
 

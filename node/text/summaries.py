@@ -7,11 +7,11 @@ from node.api.case_rows import continued_case_id
 from node.api.row_state import workplace_in
 from node.text.cut_list import CutList
 from node.text.entities import people_in
-from node.text.formatting import masked_text
+from node.text.formatting import masked_text, when
 from node.text.i18n import _
 from node.text.labels import code_label, summary_text, time_text, value_text
 from node.text.prompter import shows_codes
-from node.text.record_state import match_mark, message_text
+from node.text.record_state import has_only_addressees, match_mark, message_text, sender_name
 from protocol import list_limits
 lazy from node.text.matches import matched_text
 lazy from protocol.sealed_file import without_file_key
@@ -28,7 +28,7 @@ def row_text(row: "AnyRecordRow") -> str:
 
     The row of a board begins with the units for which the text has changed since they responded.
     """
-    text = masked_text(row) or message_text(row) or summary_text(row)
+    text = masked_text(row) or message_text(row) or _name_by_sender(row) or summary_text(row)
     if owed := cast("Mapping[str, Any]", row).get("wanted_list"):
         text = _("Wanted list «{name}», rows: {size}. The first: {text}").format(**owed, text=text)
     progress = cast("Mapping[str, Any]", row).get("units") or ()
@@ -41,6 +41,15 @@ def row_text(row: "AnyRecordRow") -> str:
         )
         return f"[{warning.format(units=', '.join(units))}] {text}"
     return text
+
+
+def _name_by_sender(row: "AnyRecordRow") -> str:
+    if not has_only_addressees(row) or shows_codes():
+        return ""
+    author = cast("EntryView", row)
+    return _("from {unit}, {time}; its text is withdrawn").format(
+        unit=sender_name(author), time=when(author["time_ms"])
+    )
 
 
 def list_protections(row: Mapping[str, object]) -> list[str]:

@@ -8,7 +8,7 @@ from node.text.field_lines import fields_of
 from node.text.formatting import obstacle_text, span, time_left
 from node.text.i18n import _
 from node.text.labels import type_label
-from node.text.record_state import clock_time
+from node.text.record_state import clock_time, has_only_addressees
 lazy from ledger.records.workflow import allowed_ms
 
 if TYPE_CHECKING:
@@ -23,6 +23,8 @@ def is_task(row: "AnyRecordRow") -> bool:
 
 def kind_label(row: "AnyRecordRow") -> str:
     """Return what to call a record: a task, or else by its type."""
+    if row.get("type") == "rfi" and has_only_addressees(row):
+        return _("request to a unit")
     return _("task") if is_task(row) else type_label(str(row.get("type")))
 
 

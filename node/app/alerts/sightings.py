@@ -4,7 +4,6 @@ import re
 import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from itertools import combinations
 from typing import Final
 
 from keys.errors import UsageError
@@ -12,7 +11,7 @@ from keys.translatable import translatable
 from keys.workplace import workplace_of
 from ledger.search.language.person_comparison import describe_suspect
 from ledger.search.language.target_parts import spell_person
-from ledger.search.wanted_list import Sought, is_meant_target, read_sought
+from ledger.search.wanted_list import Sought, read_sought
 from node.api.calls.search import FindRequest
 from node.app.core.interaction import QuestionKind, accepts, notify
 from node.app.core.results import WriteResult
@@ -22,6 +21,7 @@ from node.app.reading.discreet_search import open_discreet_search
 from node.app.reading.reader import open_reading
 from node.app.subjects.prior_records import describe_other_names
 from node.app.subjects.wanted import LoadedAlerts, WantingAlert, describe_left_out, load_wanted
+from node.app.writing.namesakes import as_doubtful, identify_person
 from node.app.writing.path import write_changes, write_step
 from node.app.writing.read import read_step
 from node.app.writing.target import Target, target_of
@@ -45,6 +45,10 @@ def report_sighting(session: Session, words: str, fields: Mapping[str, Value]) -
     """
     sought = _list_sought(words)
     loaded, matches, left_out = _compare_with_wanted(session, sought)
+    identified, doubtful_names = _identify_people(session, loaded, sought)
+    if identified != sought:
+        sought, matches = identified, [alert for alert in loaded.compare(identified) if not alert.match.doubt]
+        words = ", ".join(value.value for value in sought if value.kind != "runs")
     wanting = [alert for alert in matches if not alert.match.doubt]
     is_phone = words.isdigit() and any(sought_value.kind == "phone" for sought_value in sought)
     is_taken_for_id = not wanting and _ID.fullmatch(words) is not None and not (is_phone and matches)
@@ -60,7 +64,7 @@ def report_sighting(session: Session, words: str, fields: Mapping[str, Value]) -
             target=words,
             hint=translatable("give the alert's id instead; see: {command}", command="hamkor alert list"),
         )
-    alerts = [target_of(session, alert.row["id"], "alert") for alert in _choose_among_namesakes(session, wanting)]
+    alerts = [target_of(session, alert.row["id"], "alert") for alert in wanting]
     remark = [name for name in ("text", "target") if fields.get(name)]  # a target of one's own is free text too
     # The text may answer a protected alert that only possibly wants the target, and on which nothing is written.
     protected = (row for row, match in matches if remark and match.doubt and (row["marked"] or row.get("sealed")))
@@ -68,35 +72,29 @@ def report_sighting(session: Session, words: str, fields: Mapping[str, Value]) -
     without_text = _list_alerts_without_text(session, alerts, passed_over, loaded.marked_left_out) if remark else []
     other_fields = {name: value for name, value in fields.items() if name not in remark}
     targets = _choose_targets(loaded, sought) if len(alerts) + len(passed_over) > 1 else {}
+    certain = loaded.compare(value for value in sought if value.value not in doubtful_names) if doubtful_names else ()
+    certain_ids = {row["id"] for row, match in certain if not match.doubt}
     steps = []
     for alert in alerts:
         target = targets.get(alert.record.hex(), words)
         stated = other_fields if alert in without_text else fields
-        steps.append(read_step(session, alert, "sighting", {"target": target, **stated}))
+        if doubtful_names and alert.record.hex() not in certain_ids:
+            stated = as_doubtful(session, doubtful_names[0], stated)
+        step = read_step(session, alert, "sighting", {"target": target, **stated})
+        steps.append(replace(step, has_settled_targets="target" not in stated))
     return write_changes(session, steps).with_notices(*map(_describe_missing_text, without_text))
 
 
-def _choose_among_namesakes(session: Session, wanting: Sequence[WantingAlert]) -> Sequence[WantingAlert]:
-    """Return the alerts to report to. If a name fits several different people, only the officer can tell which."""
-    matches = [alert.match for alert in wanting if alert.match.person is not None and alert.match.target]
-    namesakes = [(match, other) for match, other in combinations(matches, 2) if match.sought == other.sought]
-    if all(is_meant_target(match.target, [other.target]) for match, other in namesakes):
-        return wanting
-    text = _("These alerts want different people of that name. Add the patronymic or the year of birth to choose one.")
-    notify(Notice(text, is_alarm=True, kind="possibly_wanted", records=tuple(alert.row["id"] for alert in wanting)))
-    question = _("Is it the person whom alert {id} wants: {target}?")
-    chosen = [
-        alert
-        for alert in wanting
-        if accepts(
-            session,
-            QuestionKind.READING,
-            question.format(id=alert.row["short"], target=alert.match.target or row_text(alert.row)),
-        )
-    ]
-    if not chosen:
-        raise UsageError("nothing was changed; nothing was written")
-    return chosen
+def _identify_people(
+    session: Session, loaded: LoadedAlerts, sought: Sequence[Sought]
+) -> tuple[list[Sought], list[str]]:
+    """Return the same with each name as the officer narrows it down, and the names that still fit several people."""
+    identified, doubtful = list[Sought](), list[str]()
+    for value in sought:
+        name = identify_person(session, value.value, loaded.list_people(value)) if value.kind == "name" else value.value
+        identified.append(value._replace(value=name or value.value))
+        doubtful += [] if name else [value.value]
+    return identified, doubtful
 
 
 def _list_sought(words: str) -> list[Sought]:

@@ -34,7 +34,7 @@ from node.text.changes import describe_step
 from node.text.field_lines import fields_of
 from node.text.formatting import masked_text
 from node.text.i18n import _
-from node.text.labels import or_not_stated, sighting_text, sighting_title
+from node.text.labels import find_sealed_answer, or_not_stated, sighting_text, sighting_title
 from node.text.summaries import row_text
 lazy from ledger.search.wanted_list import is_still_target
 lazy from node.api.wanted_alerts import list_alert_targets
@@ -151,6 +151,8 @@ def hear_signals(listener: Listener, answer: SignalsAnswer) -> list[HeardSignal]
         (id_, step["author"]["unit"]) for step in steps for id_ in list_replaced_answers(step["type"], step["fields"])
     }
     steps = [step for step in steps if (step["id"], step["author"]["unit"]) not in replaced]
+    beginnings = {step["id"][:10] for step in steps}  # a plain reply that points to one of these says nothing more
+    steps = [step for step in steps if find_sealed_answer(str(step["fields"].get("answer"))) not in beginnings]
     records = listener.load_states(step["record"] for step in steps)
     in_force = listener.load_alerts_in_force(record for record in records.values() if record["type"] == "alert")
     signals = [*_hear_requests(listener, answer["requests"])]

@@ -13,7 +13,7 @@ from node.api.calls.rows import EntryView
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.calls.states import StateRow
 from node.api.request import send
-from node.api.row_state import is_standing
+from node.api.row_state import is_tying
 from node.app.core.session import Session
 from node.app.reading.all_matches import AllMatches
 from node.app.reading.discreet_search import DiscreetSearch, open_discreet_search
@@ -204,7 +204,7 @@ def _list_own_records(search: DiscreetSearch, query: SubjectQuery, matches: Sequ
     """Return the standing matches that have the subject in a field; none if the query has other words than a name."""
     subject, records, texts = query.subject, [], set[str]()
     for match in matches:
-        if not is_standing(match):
+        if not is_tying(match):
             continue
         likenesses = {
             named.text: subject.compare(named.subject) for named in mentions_in(match["fields"], [subject.kind])

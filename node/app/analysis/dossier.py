@@ -11,7 +11,7 @@ from ledger.search.wanted_list import read_sought
 from node.api.arguments import MATCHES_MAX
 from node.api.calls.rows import EntryView
 from node.api.calls.search import SearchMatch
-from node.api.row_state import is_standing
+from node.api.row_state import is_standing, is_tying
 from node.app.analysis.connections import Connections
 from node.app.analysis.lookup import MatchList, look_up
 from node.app.core.session import Session
@@ -19,6 +19,7 @@ from node.app.reading.all_matches import AllMatches, require_all
 from node.app.records.find import SearchResult, search
 from node.app.subjects.associates import Associate, count_associates, describe_subject
 from node.app.subjects.events import RecordEvent, describe_event, event_time_ms, is_sighting
+from node.app.subjects.former_targets import FormerTarget
 from node.app.subjects.identity import (
     Likeness,
     Mention,
@@ -98,12 +99,18 @@ class Dossier:
     namesakes: Sequence[Subject]  # people of this name who have another year of birth, or any if it has none
     followed: FollowedNames  # a person's other names; the undisputed records under them are among the events too
     led_alerts: Sequence[LinkedRecord[SearchMatch]]  # under other names and on associates
+    former_target: FormerTarget | None = None
 
     @property
     def further_alerts(self) -> list[LinkedRecord[SearchMatch]]:
         """Those of `led_alerts` that its own lack."""
         own_ids = {alert.row["id"] for alert in self.alerts}
         return [alert for alert in self.led_alerts if alert.row["id"] not in own_ids]
+
+    @property
+    def boxed_ids(self) -> set[str]:
+        """The alerts that stand above the events."""
+        return {alert.row["id"] for alert in self.alerts} | {alert.row["id"] for alert in self.led_alerts}
 
     @property
     def is_wanted(self) -> bool:
@@ -165,8 +172,9 @@ def load_dossier(session: Session, node: Node, words: str, *, with_all_updates: 
             label_alert(row, None)
         found_alerts = [SubjectEvent(row, Likeness.SIMILAR) for row in in_force.values()]
     wanting = {row["id"]: SubjectEvent(row, grade_match(match)) for row, match in lookup.wanting}
-    other_alerts = [alert for alert in found_alerts if alert.row["id"] not in wanting]
-    return replace(dossier, alerts=[*wanting.values(), *other_alerts])
+    passed_over = {*wanting, *(lookup.former_target.later_ids if lookup.former_target else ())}
+    other_alerts = [alert for alert in found_alerts if alert.row["id"] not in passed_over]
+    return replace(dossier, alerts=[*wanting.values(), *other_alerts], former_target=lookup.former_target)
 
 
 def _add_sightings(session: Session, node: Node, dossier: Dossier) -> Dossier:
@@ -241,7 +249,7 @@ def _build_dossier(
 
 def _select_naming_records(events: Sequence[SubjectEvent]) -> list[SearchMatch]:
     """Return the standing records that have the subject in a field."""
-    return [event.row for event in events if event.likeness >= Likeness.NAME_ONLY and is_standing(event.row)]
+    return [event.row for event in events if event.likeness >= Likeness.NAME_ONLY and is_tying(event.row)]
 
 
 def _list_associates(

@@ -28,6 +28,7 @@ lazy from node.app.subjects.other_names import read_subject_query
 
 if TYPE_CHECKING:
     from node.app.analysis.connections import Connections
+    from node.app.subjects.former_targets import FormerTarget
     from node.app.subjects.wanted import WantingAlert
 
 # Reading a subject loads the search code, which takes longer than most searches. These patterns often spare that.
@@ -62,6 +63,7 @@ class Lookup[Listing](NamedTuple):
     why_empty: Sequence[Notice]
     connections: "Connections | None"  # if the words are a plate, phone or person that a record names
     wanting: "Sequence[WantingAlert]" = ()  # what the wanted list says. The rows of the alerts above are labelled by it
+    former_target: "FormerTarget | None" = None
 
     @property
     def has_unlisted_alert(self) -> bool:
@@ -99,8 +101,10 @@ def look_up[Listing](
     ]
     found_rows += matches.search.matches if matches.search else ()
     wanting: Sequence[WantingAlert] = ()
+    former = None
     if _may_be_wanted(query, found_rows):
-        wanting, own_alerts, respelt = compare_look_up(session, node, query, cast("list[SearchMatch]", found_rows))
+        found = cast("list[SearchMatch]", found_rows)
+        wanting, own_alerts, respelt, former = compare_look_up(session, node, query, found)
         is_missed = own_alerts and not matches.rows and '"' not in query  # words in quotes are meant as they are
         if may_respell and is_missed and respelt:
             return look_up(session, node, respelt, list_matches, may_respell=False)
@@ -114,7 +118,9 @@ def look_up[Listing](
         listed_ids.update(row["id"] for row in marked_alerts)
     if connections is not None:
         connections = connections.without(listed_ids)
-    return Lookup(query, matches.phrase_query, listing, partial_matches, older_alerts, why_empty, connections, wanting)
+    return Lookup(
+        query, matches.phrase_query, listing, partial_matches, older_alerts, why_empty, connections, wanting, former
+    )
 
 
 def _report_misread_words(query: str, empty_query: str) -> None:

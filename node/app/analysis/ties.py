@@ -20,7 +20,7 @@ from node.api.calls.match_table import MatchTableRequest
 from node.api.calls.rows import EntryView
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.request import send
-from node.api.row_state import is_standing
+from node.api.row_state import is_tying
 from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
 from node.app.reading.discreet_search import DiscreetSearch, open_discreet_search
@@ -331,7 +331,7 @@ class _ChartLoader:
 
     def add(self, records: Iterable[EntryView], sought: Subject | None = None) -> None:
         for record in records:
-            if not is_standing(record):
+            if not is_tying(record):
                 continue
             mentions = [*mentions_in(record["fields"])]
             if not (named := _named_in(record, mentions, sought)):

@@ -1,6 +1,6 @@
 """Says what the wanted list has to say about the words of a look-up, and about each alert that they find."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from string import hexdigits
 from typing import NamedTuple
 
@@ -23,6 +23,7 @@ from node.api.wanted_alerts import list_alert_targets
 from node.app.core.interaction import notify
 from node.app.core.session import Session
 from node.app.reading.discreet_search import DiscreetSearch, open_discreet_search
+from node.app.subjects.former_targets import FormerTarget, find_former_target
 from node.app.subjects.identity import Likeness, Subject, is_unlikely_name, read_subject
 from node.app.subjects.linked_records import LinkedRecord, SubjectLead
 from node.app.subjects.wanted import WantedReader, WantingAlert, describe_marked_match, grade_match, label_alert
@@ -34,9 +35,10 @@ class WantedAnswer(NamedTuple):
     alerts: list[WantingAlert]  # the certain ones first
     own_alerts: list[LinkedRecord[SearchMatch]]  # the same, for a list that may lack them; none if it has filters
     respelt: str = ""  # the name as the alerts have it, if they all agree and the words name nothing else
+    former_target: FormerTarget | None = None  # if no alert certainly wants the words any more
 
 
-def compare_look_up(session: Session, node: Node, query: str, found: Iterable[SearchMatch]) -> WantedAnswer:
+def compare_look_up(session: Session, node: Node, query: str, found: Sequence[SearchMatch]) -> WantedAnswer:
     """Compare a query with the list, and label the alerts in force among the rows that its words have found."""
     parts, filters = split_query(query)
     selectors = [f"{name}:{value}" for name, value in filters if name in ("plate", "phone")]
@@ -50,6 +52,10 @@ def compare_look_up(session: Session, node: Node, query: str, found: Iterable[Se
     with open_discreet_search(session, node) as search:
         alerts = _compare_words(search, words, sought)
     alerts = [alert for alert in alerts if is_certain or alert.match.target or alert.match.person is None]
+    may_be_wanted = node.coverage.uncompared_alerts or any(match.doubt in ("", "marked") for _row, match in alerts)
+    former = None if may_be_wanted or has_filters else find_former_target(session, node, sought, found)
+    if former is not None:
+        alerts = [one for one in alerts if not (one.match.doubt == "text" and one.row["id"] in former.later_ids)]
     matches = {alert.row["id"]: alert.match for alert in alerts}
     for row, match in alerts:
         if row.get("masked") and match.sought is not None:
@@ -66,7 +72,7 @@ def compare_look_up(session: Session, node: Node, query: str, found: Iterable[Se
     ]
     spellings = {_spell_as_wanted(alert.match) for alert in alerts}
     is_one_name = [value.kind for value in sought if value.kind != "runs"] == ["name"] and len(spellings) == 1
-    return WantedAnswer(alerts, own_alerts, spellings.pop() if is_one_name else "")
+    return WantedAnswer(alerts, own_alerts, spellings.pop() if is_one_name else "", former)
 
 
 def _compare_words(search: DiscreetSearch, words: str, sought: list[Sought]) -> list[WantingAlert]:

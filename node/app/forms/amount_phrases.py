@@ -3,7 +3,7 @@
 import re
 from collections.abc import Collection, Sequence
 from functools import cache, lru_cache
-from itertools import takewhile
+from itertools import groupby, takewhile
 from typing import Final, NamedTuple
 
 from keys.patterns import LazyPattern
@@ -14,6 +14,7 @@ from ledger.search.language.gazetteer import concepts, substance_of
 from ledger.search.language.unused_words import fold_beside_amount, multiplier_of
 from ledger.search.language.word_lists import expand, is_listed, meaning_of
 from node.app.forms.amounts import NUMBER, PIECES, merge_two_units, read_unit
+from node.app.forms.number_words import is_number_word, read_number_words
 
 # These patterns are for text as it is written.
 _TOKEN: Final = LazyPattern(  # «героин», "1,5", "~"
@@ -222,10 +223,26 @@ def is_per_package(text: str) -> bool:
     return bool(find_phrases("each", text))
 
 
+def _write_in_digits(text: str) -> str:
+    """Return a text with digits for its numbers, provided that each stands before a unit and each unit after one."""
+    tokens, words = _split_tokens(text)
+    runs = [[*run] for is_number, run in groupby(range(len(words)), lambda at: is_number_word(words[at])) if is_number]
+    units = {at for at, word in enumerate(words) if not is_number_word(word) and read_unit((word,)).value.code in GRAMS}
+    if not units or units != {run[-1] + 1 for run in runs}:
+        return ""
+    for run in reversed(runs):
+        if (number := read_number_words([words[at] for at in run])) is None:
+            return ""
+        text = f"{text[: tokens[run[0]].start()]}{number}{text[tokens[run[-1]].end() :]}"
+    return text
+
+
 def with_digits(text: str) -> str:
     """Write the number in «два килограмма» in digits, unless the text has another; also the half in "2 yarim kg"."""
     if any(map(str.isdigit, text)):
         return _AND_A_HALF.sub(r"\1.5", text)
+    if spelt_out := _write_in_digits(text):
+        return spelt_out
     if halves := find_phrases("one and a half", text):
         return f"{text[: halves[0].start]}1.5{text[halves[0].end :]}"
     numbers = find_phrases("number word", text)

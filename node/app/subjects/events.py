@@ -79,7 +79,6 @@ def _describe_sighting(step: EntryView) -> RecordEvent:
         sighting_text({name: value for name, value in fields.items() if name != "seen_at"}),
         f"{sender_name(step)} · {step['author']['name']}",
         is_step=True,
-        is_alarm=fields.get("outcome") == "stopped",
     )
 
 

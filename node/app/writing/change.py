@@ -68,7 +68,7 @@ class RecordChange:
     kept_ids: Collection[str] = ()  # that it takes over from an earlier plain record, so that they are no secret
     typed: Mapping[str, Value] = field(default_factory=dict)  # the fields before their words were read
     position: str = ""  # among the many of one command. It gets no offer and no advice of its own
-    has_settled_targets: bool = False  # of an alert: see `target_checklist.py`
+    has_settled_targets: bool = False  # of an alert or a sighting: see `target_checklist.py` and `namesakes.py`
     is_imported: bool = False  # it repeats a row, which the next edition must find as it is written
     # For each tag and link that the step names: the agencies that assert it before and after. Empty if not known.
     members: Mapping[str, tuple[set[str], set[str]]] = field(default_factory=dict)

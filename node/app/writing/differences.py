@@ -1,6 +1,7 @@
 """Puts into words what a change does to its record."""
 
 from collections.abc import Mapping
+from typing import Final
 
 from ledger.records.field_values import request_kind
 from ledger.records.qualifiers import with_qualifiers
@@ -9,10 +10,19 @@ from node.app.core.session import Session
 from node.app.writing.change import RecordChange
 from node.app.writing.target import Target
 from node.text.changes import change_lines
-from node.text.i18n import _
+from node.text.i18n import _, noted
 from node.text.labels import is_bookkeeping, label, sighting_title, step_label, type_label
 from node.text.notices import Notice
 from protocol.codec import Value
+
+_DEEDS: Final = {  # the steps whose label is a verb in English, and cannot follow "Signed:"
+    "give": noted("handover of the exhibit"),
+    "take": noted("receipt of the exhibit"),
+    "accept": noted("acceptance of the proposal"),
+    "decline": noted("rejection of the proposal"),
+    "refuse": noted("refusal"),
+    "move": noted("move of the equipment"),
+}
 
 
 def name_change(change: RecordChange) -> str:
@@ -24,7 +34,7 @@ def name_change(change: RecordChange) -> str:
     if change.step and change.type == "case" and change.assigned.get("status") == "closed":
         return _("conclusion of the case")
     if change.step:
-        return step_label(change.step)
+        return _(_DEEDS[change.step]) if change.step in _DEEDS else step_label(change.step)
     if change.type == "alert" and change.after.get("kind") == "cancel":
         return _("the alert is cancelled")
     return _("task") if change.type == "rfi" and request_kind(change.after) == "task" else type_label(change.type)

@@ -14,6 +14,7 @@ from node.text.i18n import _
 from node.text.prompter import current_prompter
 from protocol.country import LANGUAGES
 lazy from node.cli.parsing.adapter import Adapter
+lazy from node.cli.parsing.choices import read_choice
 lazy from node.cli.terminal.output import flowing
 
 if TYPE_CHECKING:
@@ -60,6 +61,12 @@ class Parser(argparse.ArgumentParser):
     def __init__(self, **settings: Any) -> None:
         super().__init__(**{"allow_abbrev": False, "formatter_class": _Formatter, **settings})
         self.color = self.suggest_on_error = False  # newer Pythons would colour the help, and guess at commands
+
+    def _get_value(self, action: argparse.Action, arg_string: str) -> Any:
+        """Every typed word passes through here, before argparse compares it with the choices."""
+        if isinstance(action.choices, tuple) and action.type is None and arg_string not in action.choices:
+            arg_string = read_choice(arg_string, action.choices)
+        return super()._get_value(action, arg_string)
 
     def print_help(self, file: Any = None) -> None:
         """Print the help, wrapped to the terminal: argparse's formatter leaves descriptions unwrapped."""

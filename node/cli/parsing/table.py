@@ -23,6 +23,7 @@ GROUPS: Final = {
     "node": noted("node"),
     "trust": noted("keys, trust"),
     "more": noted("more"),
+    "rare": noted("what few people need"),
 }
 COMMANDS: Final[Mapping[str, CommandRow]] = {
     "page": CommandRow("look", "", noted("work in a browser, without a terminal")),
@@ -37,13 +38,13 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
     "wanted": CommandRow(
         "look", "commands.read.wanted", noted("list the plates, phones and names in all active alerts")
     ),
-    "changes": CommandRow("more", "commands.read.changes", noted("print changed records as JSON for another program")),
+    "changes": CommandRow("rare", "commands.read.changes", noted("print changed records as JSON for another program")),
     "stats": CommandRow("look", "commands.read.stats", noted("count seizures and add up masses, each event once")),
     "report": CommandRow(
         "look", "commands.import_export.report", noted("create a report on a period's seizures, to print and sign")
     ),
-    "searches": CommandRow("look", "commands.read.searches", noted("list saved searches, or delete one")),
-    "log": CommandRow("look", "commands.read.log", noted("list entries in order of arrival")),
+    "searches": CommandRow("rare", "commands.read.searches", noted("list saved searches, or delete one")),
+    "log": CommandRow("rare", "commands.read.log", noted("list entries in order of arrival")),
     "types": CommandRow("look", "commands.read.types", noted("list the record types, with fields, codes and examples")),
     "consultations": CommandRow(
         "look",
@@ -98,7 +99,7 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
         "units", "commands.alerts.alert", noted("send alerts to units, and see who has received and read them")
     ),
     "op": CommandRow(
-        "units", "commands.operations.op", noted("plan operations, and see whether two overlap in place and time")
+        "rare", "commands.operations.op", noted("plan operations, and see whether two overlap in place and time")
     ),
     "case": CommandRow("units", "commands.case", noted("open, list, fill, hand over, take and conclude cases")),
     "evidence": CommandRow(
@@ -126,11 +127,11 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
         noted("manage requests for information; the deadline runs from receipt: 8 h, 3 days or 7 days"),
     ),
     "sop": CommandRow(
-        "units", "commands.questions.sop", noted("manage standing procedures, and see who has acknowledged them")
+        "rare", "commands.questions.sop", noted("manage standing procedures, and see who has acknowledged them")
     ),
-    "asset": CommandRow("units", "commands.exhibits.asset", noted("track equipment: who holds it, and its condition")),
-    "roster": CommandRow("units", "commands.operations.roster", noted("keep the roster of who serves where")),
-    "sitrep": CommandRow("units", "commands.operations.sitrep", noted("write and read the situation reports of units")),
+    "asset": CommandRow("rare", "commands.exhibits.asset", noted("track equipment: who holds it, and its condition")),
+    "roster": CommandRow("rare", "commands.operations.roster", noted("keep the roster of who serves where")),
+    "sitrep": CommandRow("rare", "commands.operations.sitrep", noted("write and read the situation reports of units")),
     "audit": CommandRow(
         "check", "commands.audit.audit", noted("check every signature chain, trusting only the charter")
     ),
@@ -152,15 +153,15 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
         "check", "commands.audit.receipts", noted("show which nodes attest that they hold a record, and since when")
     ),
     "checkpoint": CommandRow(
-        "check", "commands.audit.checkpoint", noted("work with checkpoints: signed statements of what a node holds")
+        "rare", "commands.audit.checkpoint", noted("work with checkpoints: signed statements of what a node holds")
     ),
     "authority": CommandRow(
-        "check",
+        "rare",
         "commands.audit.authority",
         noted("show the valid council, keys and units: now, or as an entry's author knew them"),
     ),
     "forks": CommandRow(
-        "check",
+        "rare",
         "commands.audit.forks",
         noted("list keys that signed two different entries with the same number, with the proof"),
     ),
@@ -169,7 +170,7 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
     "peers": CommandRow(
         "node", "commands.admin.peers", noted("list the other nodes: connected, not connected or misbehaving")
     ),
-    "metrics": CommandRow("node", "commands.admin.metrics", noted("print this node's state for Prometheus")),
+    "metrics": CommandRow("rare", "commands.admin.metrics", noted("print this node's state for Prometheus")),
     "setup": CommandRow(
         "node", "commands.enrol.setup", noted("create this machine's node from a code or an invitation")
     ),
@@ -194,7 +195,7 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
     "offline": CommandRow("node", "commands.admin.offline", noted("close all connections until 'online' or a restart")),
     "online": CommandRow("node", "commands.admin.online", noted("allow connections again")),
     "unlink": CommandRow(
-        "node", "commands.admin.unlink", noted("block connections with an agency's nodes, even after a restart")
+        "rare", "commands.admin.unlink", noted("block connections with an agency's nodes, even after a restart")
     ),
     "export": CommandRow(
         "node",
@@ -234,7 +235,7 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
         "trust", "commands.enrol.charter", noted("draft, sign or show the charter: the network's root of trust")
     ),
     "text": CommandRow(
-        "trust", "commands.enrol.text", noted("print a card, charter or invitation as text, for email or chat")
+        "rare", "commands.enrol.text", noted("print a card, charter or invitation as text, for email or chat")
     ),
     "unit": CommandRow("trust", "commands.trust.unit", noted("name a joint team and the regions it covers")),
     "team": CommandRow(
@@ -256,14 +257,14 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
         noted("replace the node's key, or with --key an officer's or agency's; the old one stops signing"),
     ),
     "exercise": CommandRow("more", "", noted("run a training exercise on a separate network, with a debrief")),
-    "step": CommandRow("more", "commands.write.step", noted("add any step that a record's type allows")),
+    "step": CommandRow("rare", "commands.write.step", noted("add any step that a record's type allows")),
     "demo": CommandRow("more", "", noted("run a demo case with real nodes on this machine")),
     "help": CommandRow("more", "toplevel.help", noted("show help for a command or a group of commands")),
     "version": CommandRow("more", "commands.admin.version", noted("print the version of this program")),
-    "reindex": CommandRow("more", "commands.admin.reindex", noted("rebuild the search index; may be interrupted")),
+    "reindex": CommandRow("rare", "commands.admin.reindex", noted("rebuild the search index; may be interrupted")),
     "completion": CommandRow(
-        "more", "toplevel.completion", noted("print a shell completion script for commands, units and ids")
+        "rare", "toplevel.completion", noted("print a shell completion script for commands, units and ids")
     ),
-    "sim": CommandRow("more", "", noted("simulate a network from a seed and check its invariants")),
+    "sim": CommandRow("rare", "", noted("simulate a network from a seed and check its invariants")),
 }
 EXTRAS: Final = {name: row.summary for name, row in COMMANDS.items() if not row.module}

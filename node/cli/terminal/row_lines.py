@@ -7,11 +7,11 @@ In a pipe a record is one line, for programs that count or search lines.
 """
 
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Container, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
 from ledger.records.field_values import names
-from node.api.calls.rows import EntryView, FieldValue, RecordRow
+from node.api.calls.rows import EntryView, FieldValue, RecordRow, Validity
 from node.api.calls.search import SearchMatch
 from node.cli.terminal.output import bold, format_type, hanging_lines, red, say_lines, terminal_width
 from node.system.clock import wall_ms
@@ -25,6 +25,7 @@ from node.text.record_state import (
     event_and_writing_days,
     is_alert_in_force,
     message_text,
+    needs_no_action,
     sender_name,
     state_sentences,
 )
@@ -43,16 +44,22 @@ def row_lines(row: RecordRow, text: str, now_ms: int, indent: int = 0, *, head: 
     return _lay_out(row, head + with_protections(row, text), now_ms, indent)
 
 
-def _lay_out(row: RecordRow, text: str, now_ms: int, indent: int = 0, *, warning: str = "") -> list[str]:
-    """Lay out a row: its id, `warning` and its state in red if it has any, and the whole of `text`."""
+def _lay_out(
+    row: RecordRow, text: str, now_ms: int, indent: int = 0, *, warning: str = "", listed_ids: Container[str] = ()
+) -> list[str]:
+    """Lay out a row: its id, `warning` and its state if it has any, and the whole of `text`."""
     start, text_indent = " " * indent + bold(str(row["short"])) + "  ", indent + 4
-    states = [*filter(None, [warning]), *state_sentences(row, now_ms)]
+    states = [*filter(None, [warning]), *state_sentences(row, now_ms, listed_ids if sys.stdout.isatty() else ())]
     if not sys.stdout.isatty():
         return hanging_lines(start, "".join(f"[{state}] " for state in states) + text, text_indent)
     lines: list[str] = []
     for state in states:
-        lines += hanging_lines(" " * text_indent if lines else start, state, text_indent, red)
+        lines += hanging_lines(" " * text_indent if lines else start, state, text_indent, style_of_state(row))
     return lines + hanging_lines(" " * text_indent if lines else start, text, text_indent)
+
+
+def style_of_state(row: "Validity") -> Callable[[str], str]:
+    return bold if needs_no_action(row) else red
 
 
 def step_lines(step: EntryView, record: RecordRow, now_ms: int, indent: int) -> list[str]:
@@ -79,11 +86,11 @@ def report_text(row: "AnyRecordRow") -> str:
     return text if len(text) <= _REPORT_CHARS_MAX else f"{text[:_REPORT_CHARS_MAX]}… hamkor show {row['short']}"
 
 
-def hit_line(hit: SearchMatch, query: str = "", *, label: str = "") -> None:
+def hit_line(hit: SearchMatch, query: str = "", *, label: str = "", listed_ids: Container[str] = ()) -> None:
     """Print a search match: its id, the day of its event, its author, type and summary, and what is unsettled.
 
     A terminal also gets its people, its region, the sentence that matches `query`, and the latest remarks.
-    `label` says what has led to the record, if the query has not.
+    `label` says what has led to the record, if the query has not. The alerts of `listed_ids` are not quoted.
     """
     now_ms, is_terminal = wall_ms(), sys.stdout.isatty()
     day, day_written = event_and_writing_days(hit)
@@ -108,7 +115,7 @@ def hit_line(hit: SearchMatch, query: str = "", *, label: str = "") -> None:
         text = fit(text, width)
     is_warning = is_terminal and fields and is_alert_in_force(hit) and hit.get("wanted") != "known"
     warning = alert_title(hit).upper() if is_warning else ""
-    say_lines(_lay_out(hit, start + text, now_ms, warning=warning))
+    say_lines(_lay_out(hit, start + text, now_ms, warning=warning, listed_ids=listed_ids))
     if not is_terminal:
         return
     say_lines(line for detail in detail_lines(fields, query, text) for line in hanging_lines("    ", detail, 6))

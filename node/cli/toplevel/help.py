@@ -95,7 +95,7 @@ def group_page(name: str, summaries: Mapping[str, str]) -> str:
         for command, row in COMMANDS.items()
         if row.main_way
     }
-    sections.append(_("alternative commands") + f":\n{_format_listing(second_ways)}")
+    sections[-1] += f"\n{_format_listing(second_ways)}"
     exit_statuses = [
         _("exit status: 0 success; 1 nothing found, or a fault found; 2 wrong usage;"),
         _("             9 incomplete search; any other status is an error"),

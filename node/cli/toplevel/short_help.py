@@ -14,14 +14,14 @@ _OFFICER_COMMANDS: Final = {
     "find": COMMANDS["find"].summary,
     "show": COMMANDS["show"].summary,
     "news": COMMANDS["news"].summary,
+    "due": noted("list what is overdue"),
     "seizure": COMMANDS["seizure"].summary,
     "new": COMMANDS["new"].summary,
     "fix": noted("correct a record"),
     "ask": COMMANDS["ask"].summary,
     "alert": noted("alert other units, and see who has read the alert"),
+    "case": noted("open, fill, hand over and conclude a case"),
     "evidence": noted("register, give or take an exhibit"),
-    "handover": noted("print a summary for the next shift"),
-    "report": noted("print a report on the seizures of a period"),
 }
 _ADMIN_COMMANDS: Final = {
     "found": noted("create a network with other agencies, during one call"),
@@ -50,10 +50,11 @@ def first_page() -> str:
     """Return the text of `hamkor --help`."""
     pointers = {
         "hamkor 01A777BC": _("any other word starts a search"),
+        "hamkor alert sighting": _("report that you have stopped a wanted target"),
         "hamkor help COMMAND": _("help for one command, with an example"),
         "hamkor help admin": _("nodes and keys: {commands}").format(commands="setup, run, status, stolen"),
         "hamkor help check": _("audits and proofs: {commands}").format(commands="audit, prove, verify"),
-        "hamkor help all": _("every command, also {commands}").format(commands="reply, import, demo, exercise"),
+        "hamkor help all": _("every command, also {commands}").format(commands="reply, handover, report, demo"),
     }
     options = "--home DIR (HAMKOR_HOME)   --lang en|uz|ru (LANG)   --version"
     title = _("hamkor: a ledger shared by several agencies and owned by none of them.")
@@ -75,4 +76,4 @@ def _command_lines(summaries: Mapping[str, str]) -> str:
 
 
 def _pointer_lines(pointers: Mapping[str, str]) -> str:
-    return "\n".join(f"{command:<20} {purpose}" for command, purpose in pointers.items())
+    return "\n".join(f"{command:<21} {purpose}" for command, purpose in pointers.items())

@@ -21,6 +21,7 @@ from node.cli.terminal.output import (
     terminal_width,
     wrapped,
 )
+from node.cli.terminal.row_lines import style_of_state
 from node.system.clock import wall_ms
 from node.text.access import reader_lines
 from node.text.changes import proposal_lines
@@ -85,7 +86,7 @@ def _print_with_fields(entry: EntryView, indent: str) -> None:
 def entry_head(entry: EntryView, indent: str = "") -> None:
     """Print an entry's type, author and time, and any warnings about it."""
     for sentence in state_sentences(entry, wall_ms()):
-        say_lines(hanging_lines(indent, sentence, len(indent) + 4, red))
+        say_lines(hanging_lines(indent, sentence, len(indent) + 4, style_of_state(entry)))
     author = entry.get("author")
     is_brief = sys.stdout.isatty() and entry.get("kind") in ("record", "step")  # officers need no log position
     _print_title(entry, indent, is_brief=is_brief)

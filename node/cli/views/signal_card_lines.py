@@ -36,8 +36,11 @@ def turned_section(cards: Iterable[AlertCard]) -> tuple[str, list[list[str]]]:
 
 def _turned_lines(card: AlertCard) -> list[str]:
     word = choose_word(card)
+    style = bold if card.cause else red
     text = describe_absence(card.cause, card.row["short"]) if card.state["state"] == "gone" else row_text(card.row)
-    return hanging_lines("  " + bold(card.row["short"]) + "  ", f"[{word}] {with_protections(card.row, text)}", 6, red)
+    return hanging_lines(
+        "  " + bold(card.row["short"]) + "  ", f"[{word}] {with_protections(card.row, text)}", 6, style
+    )
 
 
 def card_lines(card: SignalCard, now_ms: int) -> list[str]:

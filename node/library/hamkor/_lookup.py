@@ -24,7 +24,7 @@ def find_records(session: Session, node: Node, words: str) -> Found:
     lookup = look_up(session, node, read_search(session, node, check_text("words", words)), list_every_record)
     found_records = Found(map(to_record, lookup.listing))
     found_records.partial = tuple(map(_to_partial, lookup.partial_matches))
-    for notice in lookup.why_empty:
+    for notice in (*([lookup.former_target.notice] if lookup.former_target else ()), *lookup.why_empty):
         notify(notice)
     if (connections := lookup.connections) is None:
         return found_records

@@ -14,6 +14,7 @@ from starlette.responses import JSONResponse, Response
 from keys.errors import HamkorError, UsageError
 from keys.translatable import TranslatableMessage
 from keys.workplace import workplace_of
+from ledger.records.handling import handling_level
 from node.api.calls.search import SearchMatch
 from node.app.core.interaction import YesOrNo, agreed
 from node.app.core.plain_text_rules import Readers, is_sealed
@@ -260,6 +261,8 @@ def write(call: PageCall) -> Response:
             raise
         record = written.ids[0].hex()
         close_form(record)
+        if handling_level(fields.get("handling")) and not case:  # the log then names her, and says why she has read it
+            call.shift.give_purpose(_("its writer has just signed it"), f"/r/{record}")
         return written
 
     refusal = refuse_open_lines(answers, questions, lines, lambda: _describe_wrong_readers(call, answers))

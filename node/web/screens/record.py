@@ -101,8 +101,7 @@ def give_purpose(call: PageCall) -> Response:
     check_purpose(call.field("why"))
     # For a reading of no records, the node only checks the purpose, and logs nothing.
     send(call.session, ConsultRequest(records=[], **call.session.purpose(call.field("why"))))
-    call.shift.purpose, call.shift.purpose_address = call.field("why"), call.back().partition("?")[0]
-    call.shift.is_purpose_sealed, call.shift.purpose_record = False, None
+    call.shift.give_purpose(call.field("why"), call.back().partition("?")[0])
     return call.go(call.back())
 
 

@@ -45,6 +45,8 @@ def sighting_form(call: PageCall) -> Response:
     chosen = _find_looked_up(call, words, split_targets(targets))
     if not (words or chosen):  # she has come from her look-up by way of the alert's own screen
         chosen = _find_looked_up(call, call.shift.last_search, split_targets(targets))
+    if alert.get("masked") and read_subject(words):  # she knows of it only what she has looked up
+        chosen = words
     choices = list_target_choices(targets, str(alert["fields"].get("instruction", "")))
     if targets and words and not (chosen or is_meant_target(words, choices)):
         choices.append(words)  # it is only similar to a target, so a true report must name it as it is
@@ -102,7 +104,10 @@ def _find_looked_up(call: PageCall, words: str, targets: Sequence[str]) -> str:
     match = find_target_of([to_sought(subject)] if subject else read_sought(words), targets)
     if match is None and subject is not None:
         match = find_target_of(_list_other_names(call, subject, words), targets)
-    return match.target if match and not match.doubt else ""
+    if match is None or match.doubt:
+        return ""
+    has_namesakes = match.person is not None and sum(is_meant_target(words, [target]) for target in targets) > 1
+    return "" if has_namesakes else match.target
 
 
 def _list_other_names(call: PageCall, subject: Subject, words: str) -> list[Sought]:

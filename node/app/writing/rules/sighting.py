@@ -14,10 +14,11 @@ from node.app.core.interaction import QuestionKind, Unranked, can_ask, choose, n
 from node.app.core.session import Session
 from node.app.reading.discreet_search import open_search_for_writing
 from node.app.subjects.identity import read_subject
-from node.app.subjects.wanted import load_wanted
+from node.app.subjects.wanted import load_readable_wanted, load_wanted
 from node.app.writing.change import RecordChange
 from node.app.writing.ended_alerts import find_latest_update
 from node.app.writing.findings import RuleFinding
+from node.app.writing.namesakes import as_doubtful, identify_person
 from node.app.writing.read import read_step
 from node.app.writing.rules.replaced_alert import is_protected_alike
 from node.app.writing.target import Target, target_of
@@ -25,6 +26,7 @@ from node.text.i18n import _
 from node.text.labels import label, value_text
 from node.text.notices import Notice
 from node.text.record_state import sender_name
+from protocol.codec import Value
 from protocol.zone import local
 
 _CLOCK_SLACK_MS: Final = 10 * 60_000  # by which a camera's clock may be ahead of the node's
@@ -85,13 +87,41 @@ def check_urgent_comment(alert: Target, agency: str) -> Iterator[RuleFinding]:
 
 def complete_sighting(session: Session, step: RecordChange, alert: Target, now_ms: int) -> RecordChange:
     """Return a sighting with its time and its target. Raises UsageError if nobody can say which target is meant."""
-    fields = {"seen_at": local(now_ms).isoformat(timespec="seconds"), **step.fields}
+    fields: dict[str, Value] = {"seen_at": local(now_ms).isoformat(timespec="seconds"), **step.fields}
     if "target" in fields:
         fields["target"] = _spell_target(str(fields["target"]))
+        if fields.get("outcome") == "stopped" and not step.has_settled_targets:
+            fields = _tell_namesakes_apart(session, step, alert, fields)
     elif target := _choose_target(session, alert):
         fields["target"] = target
     completed = read_step(session, alert, step.step, fields)
     return replace(step, fields=completed.fields, draft=completed.draft)
+
+
+def _tell_namesakes_apart(
+    session: Session, step: RecordChange, alert: Target, fields: dict[str, Value]
+) -> dict[str, Value]:
+    """Return the fields of a stop with each name narrowed down to one wanted person, or else as a doubtful report.
+
+    Whoever has read an alert has chosen its people. Of a marked one she may know only that it wants that name.
+    """
+    sought = [value for value in read_sought(str(fields["target"])) if value.kind != "runs"]
+    if not (typed_names := [value for value in sought if value.kind == "name"]):
+        return fields
+    is_unread = bool(alert.marked) and not session.purpose()
+    with open_search_for_writing(session, is_secret=step.is_sealed) as search:
+        load = load_wanted if is_unread else load_readable_wanted
+        loaded = load(search, typed_names, is_secret=step.is_sealed)
+    for typed in typed_names:
+        people = loaded.list_people(typed)
+        own_people = [person for person in people if person.alert_id == alert.record.hex()]
+        name = identify_person(session, typed.value, people if is_unread and own_people else own_people)
+        if name is None:
+            return as_doubtful(session, typed.value, fields)
+        if own_people and not is_meant_target(name, [person.text for person in own_people]):
+            raise UsageError("alert {id} wants another person of that name; nothing was written", id=alert.short)
+        fields["target"] = str(fields["target"]).replace(typed.value, name)
+    return fields
 
 
 def name_untold_alerts(session: Session, stops: Sequence[RecordChange]) -> Iterator[Notice]:

@@ -1,5 +1,7 @@
 """`hamkor alert`: alerts to units, and who has received and read each."""
 
+from typing import Any, Final
+
 from keys.errors import UsageError
 from node.api.calls.alerts import AlertRow, AlertsAnswer, AlertsRequest
 from node.api.row_duties import units_owing
@@ -7,8 +9,9 @@ from node.api.row_state import is_in_force
 from node.app.alerts.alert_ends import restore_alert
 from node.app.alerts.alerts import cancellable_alerts, send_alert
 from node.app.alerts.wanted_lists import acknowledge_list, find_owed_list
-from node.app.core.interaction import agreed, can_ask
+from node.app.core.interaction import Unranked, agreed, ask_text, can_ask, choose
 from node.app.core.results import WriteResult
+from node.app.core.typed_text import text_of
 from node.app.forms.fields import parse_fields
 from node.app.presentation.steps import acknowledge
 from node.app.questions.sending import Audience, stated_fields
@@ -49,6 +52,8 @@ from node.text.formatting import obstacle_text, when, who_of
 from node.text.i18n import _
 from protocol import list_limits
 lazy from node.app.alerts.sightings import report_sighting
+
+_OUTCOMES: Final = ("seen", "stopped")
 
 
 def declare(parser: Parser) -> None:
@@ -120,8 +125,10 @@ def _declare_sighting(commands: Commands) -> None:
         _("report that a wanted target was seen or stopped"),
         "hamkor alert sighting 01B204CA stopped --place 'Boysun post' 'Two men in the cab'",
     )
-    sub.add_argument("wanted", metavar="ID|TARGET", help=_("the alert's id, or the plate, phone or name that it wants"))
-    sub.add_argument("outcome", choices=("seen", "stopped"))
+    if_present: dict[str, Any] = {"nargs": "?"} if can_ask() else {}
+    wanted_help = _("the alert's id, or the plate, phone or name that it wants")
+    sub.add_argument("wanted", metavar="ID|TARGET", help=wanted_help, **if_present)
+    sub.add_argument("outcome", choices=_OUTCOMES, **if_present)
     add_text(sub, "remark", text=_("remark"), is_optional=True)
     sub.add_argument("--target", metavar="TEXT", help=_("a plate, phone or name"))
     sub.add_argument("--place", metavar="TEXT")
@@ -199,8 +206,8 @@ def alert_ack(session: TerminalSession, *, id_: str | None, fields: list[str], w
 def alert_sighting(
     session: TerminalSession,
     *,
-    wanted: str,
-    outcome: str,
+    wanted: str | None,
+    outcome: str | None,
     remark: list[str],
     target: str | None,
     place: str | None,
@@ -208,6 +215,11 @@ def alert_sighting(
     at: str | None,
 ) -> WriteResult:
     """Tell the sender of an alert that its target was seen, or also its addressees that it was stopped."""
+    wanted = wanted or text_of((), _("Plate, phone or name?"))
+    if outcome is None:  # this is the dialogue. A whole command asks for nothing but the signature
+        options = Unranked((_("We only saw it"), _("We stopped it")))
+        outcome = _OUTCOMES[choose(_("What has happened?"), options)]
+        place = place or ask_text(_("Where? You may leave this empty")) or None
     fields = stated_fields(target=target, seen_at=at, place=place, position=position, text=joined_words(remark))
     return report_sighting(session, wanted, {"outcome": outcome, **fields})
 

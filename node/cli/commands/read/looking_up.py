@@ -1,5 +1,6 @@
 """Looks words up and prints the answer, for `hamkor find` and `hamkor wanted`."""
 
+import shlex
 import sys
 from collections import Counter
 from collections.abc import Sequence
@@ -34,6 +35,7 @@ from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.text.record_state import is_alert_in_force, state_word
 from protocol import list_limits
+lazy from node.cli.parsing.choices import quote_choice
 lazy from node.cli.views.other_names import note_connections, print_connections
 lazy from node.text.queries import describe_query, query_notice
 
@@ -90,6 +92,7 @@ def _describe_for_programs(lookup: Lookup[SearchResult], limit: int, *, partly: 
         "phrase_query": lookup.phrase_query,
         "partial": [] if partly else lookup.partial_matches,
         "older_alerts": lookup.older_alerts,
+        "no_longer_wanted": lookup.former_target and lookup.former_target.describe_for_programs(),
         "why_empty": [notice.text for notice in lookup.why_empty],
     }
     if lookup.connections is not None:
@@ -109,6 +112,9 @@ def _print_ids(lookup: Lookup[SearchResult], *, partly: bool) -> None:
 def _print_text(lookup: Lookup[SearchResult], limit: int, *, partly: bool) -> None:
     outcome = lookup.listing
     is_wanted = lookup.connections is not None and any(alert.lead.is_own for alert in lookup.connections.alerts)
+    if lookup.former_target is not None:
+        with redirect_stdout(sys.stdout if sys.stdout.isatty() else sys.stderr):  # a script reads only matches
+            say_lines(hanging_lines("", lookup.former_target.notice.text, 2, bold))
     _print_matches(outcome, lookup.query, lookup.phrase_query, is_wanted=is_wanted)
     _warn_of_older_alerts(lookup)
     print_notices(lookup.why_empty)
@@ -118,6 +124,14 @@ def _print_text(lookup: Lookup[SearchResult], limit: int, *, partly: bool) -> No
     print_cut_notice(outcome.listed)
     if sys.stdout.isatty():
         _print_reminders(outcome)
+        _print_stop_command(lookup)
+
+
+def _print_stop_command(lookup: Lookup[SearchResult]) -> None:
+    certain = (match.sought for _row, match in lookup.wanting if match.sought is not None and not match.doubt)
+    if values := ", ".join(dict.fromkeys(sought.value for sought in certain)):
+        command = shlex.join(["hamkor", "alert", "sighting", values]) + f" {quote_choice('stopped')}"
+        say(_("if you have stopped it: {command}").format(command=command))
 
 
 def _warn_of_older_alerts(lookup: Lookup[SearchResult]) -> None:
@@ -142,8 +156,9 @@ def _print_matches(outcome: SearchResult, query: str, phrase_query: str, *, is_w
     if outcome.matches:
         if sys.stdout.isatty():
             say_lines(hanging_lines("", _format_heading(outcome.matches, outcome.answer.get("total", 0)), 2, bold))
+        listed_ids = {match["id"] for match in outcome.matches}
         for match in _alerts_first(outcome.matches) if sys.stdout.isatty() else outcome.matches:
-            hit_line(match, query)
+            hit_line(match, query, listed_ids=listed_ids)
         count_masked(outcome.matches)
     elif outcome.partial_matches or is_wanted:
         alarm(_("NO EXACT MATCH. The closest, best first:"))

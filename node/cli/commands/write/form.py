@@ -5,7 +5,6 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from textwrap import wrap
-from typing import Final
 
 from keys.errors import HamkorError, KeyFileError, UsageError, is_kept
 from node.app.core.draft_cipher import can_decrypt_unasked
@@ -42,19 +41,8 @@ from node.cli.views.written import print_written
 from node.system.clock import wall_ms
 from node.text.formatting import shorten_ids, when
 from node.text.i18n import _, translate
-from node.text.labels import type_label
+from node.text.labels import DAILY_TYPES, type_label
 from protocol.schema import record_problems, type_names
-
-_COMMON_TYPES: Final = (
-    "intel",
-    "seizure",
-    "person",
-    "vehicle",
-    "phone",
-    "document",
-    "location",
-    "evidence",
-)  # offered first
 
 
 def add_form_arguments(parser: Parser) -> None:
@@ -94,7 +82,7 @@ def choose_type(type_name: str | None, fields: list[str]) -> tuple[str, list[str
     if type_name is not None and "=" in type_name and can_ask():
         fields, type_name = [type_name, *fields], None
     if type_name is None:
-        names = list(dict.fromkeys([*_COMMON_TYPES, *type_names()]))
+        names = list(dict.fromkeys([*DAILY_TYPES, "evidence", "case", *type_names()]))
         type_name = names[choose(_("What do you want to write?"), Unranked(map(type_label, names)))]
     return type_name, fields
 
