@@ -34,6 +34,7 @@ GROUP_TITLES: Final = {
     "node": "Running a node",
     "trust": "Keys and trust",
     "more": "Other commands",
+    "rare": "What few people need",
 }
 ENVIRONMENT: Final = {
     "HAMKOR_HOME": "The node's home, unless `--home` is given. The default is `~/.hamkor` if it exists, otherwise "
@@ -74,7 +75,7 @@ EXIT_STATUSES: Final = {
 }
 _USAGE_WIDTH: Final = 72  # man indents it by 7 columns
 _PARAGRAPH_WIDTH: Final = 120
-_COMMON_USES_MIN: Final = 3  # an argument that so many commands share is described once, for all of them
+_COMMON_USES_MIN: Final = 2  # an argument that so many commands share is described once, for all of them
 _JSON_OPTION = "--json"
 _SIGNING = "[SIGNING]"
 _SIGNING_OPTIONS = ("[--key FILE]", "[--passphrase-fd N]", "[--clock-is-right]")

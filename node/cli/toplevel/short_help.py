@@ -54,7 +54,7 @@ def first_page() -> str:
         "hamkor help COMMAND": _("help for one command, with an example"),
         "hamkor help admin": _("nodes and keys: {commands}").format(commands="setup, run, status, stolen"),
         "hamkor help check": _("audits and proofs: {commands}").format(commands="audit, prove, verify"),
-        "hamkor help all": _("every command, also {commands}").format(commands="reply, handover, report, demo"),
+        "hamkor help all": _("every command, also {commands}").format(commands="report, import, exercise"),
     }
     options = "--home DIR (HAMKOR_HOME)   --lang en|uz|ru (LANG)   --version"
     title = _("hamkor: a ledger shared by several agencies and owned by none of them.")

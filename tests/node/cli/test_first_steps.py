@@ -149,7 +149,8 @@ def test_the_first_screen_names_the_rare_commands_too(town: Town, typing: Typing
 def test_help_fits_the_screen_or_ends_with_what_matters(typing: Typing, language: str) -> None:
     for words in ("help", "help write", "help look", "help units", "help writing"):
         assert typing(f"--lang {language} {words}").count("\n") < 24, words
-    assert {"report", "alert", "evidence", "stolen", "exercise"} <= set(typing(f"--lang {language} help").split())
+    first_screen = set(re.findall(r"\w+", typing(f"--lang {language} help")))
+    assert {"report", "alert", "sighting", "case", "due", "evidence", "stolen", "exercise"} <= first_screen
     assert "xlsx, ods" in " ".join(" ".join(typing(f"--lang {language} help import").splitlines()[-10:]).split())
     screen = typing(f"--lang {language} officer", status=2)
     assert ("\n  hamkor officer new  " in screen, "\n  hamkor officer card  " in screen) == (True, True)

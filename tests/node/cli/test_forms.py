@@ -58,7 +58,7 @@ def fields(town, screen, by="Karimov"):
 
 
 def test_intelligence_for_one_agency_takes_a_text_and_two_grades(town, sit):
-    screen = sit("--lang ru new", "1", "3", "Синяя фура", "В", "2", "7", "срочно", "9", "Термез", "6", "14.03.2025", "")
+    screen = sit("--lang ru new", "4", "3", "Синяя фура", "В", "2", "7", "срочно", "9", "Термез", "6", "14.03.2025", "")
     sent = fields(town, screen, "Tosheva")
     assert sent.pop("report_no").startswith("mia-hq/")
     assert sent == {

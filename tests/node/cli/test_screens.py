@@ -143,7 +143,8 @@ def test_first_screen_says_where_as_whom_what_came_and_what_to_do(look):
 def test_plate_is_known_in_one_command_and_never_cut(look):
     status, lines = look(PLATE)
     assert (status, lines[0]) == (0, "ON RECORD: 4 (intelligence report: 1, question: 1, alert: 1, seizure: 1)")
-    assert sum(PLATE in line for line in lines) == 4
+    commands = [line for line in lines if line.endswith(f"alert sighting {PLATE} stopped")]
+    assert (sum(PLATE in line for line in lines), len(commands)) == (5, 1)
 
 
 def test_who_writes_hears_what_is_known_and_to_whom(desk):

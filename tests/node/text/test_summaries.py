@@ -26,7 +26,7 @@ def test_person_gets_the_kind_of_a_record_in_words() -> None:
 
 def test_page_is_not_told_what_to_type_for_a_marked_text() -> None:
     masked = {"masked": True, "marked": "RED", "short": "3fa9c1d", "text": "", "time_ms": 0, "author": AUTHOR}
-    cancelled = {"followed_by": [masked | {"binding": True, "relation": "cancels"}]}
+    cancelled = {"followed_by": [masked | {"id": "3fa9c1d0", "binding": True, "relation": "cancels"}]}
     with prompting(Prompter()):
         assert row_text(masked) == "marked RED: add --why to read it"
         assert state_sentences(cancelled, 0)[0].endswith("marked; to read it: hamkor show 3fa9c1d --why TEXT")

@@ -81,7 +81,7 @@ def test_a_name_that_may_be_several_drugs_is_asked_about(name: str) -> None:
 @pytest.mark.parametrize("line", [
     "3 пакета по 5 г героина", "3 bags of 5 g heroin", "героин 3 пакета 5 г", "geroin 5 grammdan 3 ta paket",
     "2 ta 5 grammlik paket geroin", "2 пачки трамадола 20 таблеток", "героин 0,5 г х 10 пакетов", "героин по 5 г",
-    "двадцать два грамма героина", "o‘n ikki gramm geroin",
+    "двадцать с лишним граммов героина", "o‘n-o‘n ikki gramm geroin",
     "героин не около 5 г", "вещество, не похожее на героин, 5 г", "героин 5 г тыс.", "героин 3 шт", "белый порошок 5 г",
 ])  # fmt: skip
 def test_an_amount_or_a_drug_in_doubt_cannot_be_confirmed(line: str) -> None:

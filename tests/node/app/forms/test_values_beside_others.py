@@ -155,10 +155,12 @@ def test_target_that_seems_to_be_denied_is_pointed_out_and_stops_no_alert(town):
         assert "wanted too" not in town.ok(f"alert send --to mia-hq --target '{target}' Stop", "Karimov")
 
 
-@pytest.mark.parametrize("text", ["ун беш грамм опий", "кирк беш грамм опий", "опий уттиз икки кг"])
-def test_numeral_from_a_russian_keyboard_is_not_offered_to_be_dropped(text):
-    with pytest.raises(UsageError):
-        fit(type_schema("seizure"), {"items": text}, NOW_MS, lambda _question, _options: 0)
+@pytest.mark.parametrize(
+    ("text", "amount"), [("ун беш грамм опий", "15"), ("кирк беш грамм опий", "45"), ("опий уттиз икки кг", "32")]
+)
+def test_numeral_from_a_russian_keyboard_is_read_whole(text, amount):
+    fields = fit(type_schema("seizure"), {"items": text}, NOW_MS, lambda _question, _options: 0)
+    assert [drug["amount"] for drug in fields["items"]] == [amount]
 
 
 def test_exclusion_from_a_russian_keyboard_is_noticed(town):

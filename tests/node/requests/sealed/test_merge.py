@@ -170,7 +170,6 @@ EMPTY_ANSWERS = {
         ("match_table", "total closed", ""),
         ("returning", "total unexamined", "alerts ends"),
         ("stats", "same uncompared marked_left_out closed", "possibly alike repeated counted"),
-        ("stats", "", "uncounted differing"),
         ("same", "", "facts"),
         ("seizure_questions", "", "pairs rows"),
         ("review", "count", ""),
@@ -418,3 +417,10 @@ def test_match_of_one_word_is_left_out_if_the_other_index_has_a_better_one(is_be
     answer = merged({"op": "find"}, *((weak, better) if is_better_sealed else (better, weak)))
     assert [hit["id"] for hit in answer["hits"]] == expected
     assert ("more_partial" in answer) == (SECOND in expected)
+
+
+@pytest.mark.parametrize("key", ["uncounted", "differing", "conflicts"])
+def test_note_that_quotes_a_sealed_seizure_is_labelled(key):
+    plain, decrypted = ({"rows": [], key: [{"counted": name}]} for name in ("plain", "decrypted"))
+    notes = merged({"op": "stats", "words": "heroin"}, plain, decrypted)[key]
+    assert notes == [{"counted": "plain"}, {"counted": "decrypted", "sealed": True}]
