@@ -1,7 +1,7 @@
 """Finds out that what is looked up was wanted and is no longer, so that nobody acts on an old order."""
 
 from collections.abc import Iterator, Sequence
-from typing import NamedTuple, cast
+from typing import Final, NamedTuple, cast
 
 from ledger.records.field_values import names
 from ledger.search.named_targets import list_wanted
@@ -18,6 +18,8 @@ from node.text.formatting import when, who_of
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.record_state import is_drill
+
+_HISTORIES_MAX: Final = 5  # each is a request, and the number to call back stands in the text of many alerts
 
 
 class FormerTarget(NamedTuple):
@@ -48,14 +50,17 @@ def find_former_target(
     A marked alert is found only with a purpose. If the reader cannot read what has replaced an alert, nothing is known.
     """
     alerts = {row["id"]: row for row in found if row["type"] == "alert" and row["status"] == "ok"}
+    readable = [row for row in alerts.values() if not (row.get("masked") or is_drill(row))]
     endings: list[FormerTarget] = []
-    for alert in (row for row in alerts.values() if not (row.get("masked") or is_drill(row))):
-        if alert.get("only_in") == "earlier":
-            endings += _list_corrections(session, node, alert, sought)
-        elif cause_in(alert) in ("replaced", "cancelled") and _wants(list_wanted(read_wanted_alert(alert)), sought):
+    for alert in readable:
+        if cause_in(alert) in ("replaced", "cancelled") and _wants(list_wanted(read_wanted_alert(alert)), sought):
             if (ending := _find_ending(alert)) is None:
                 return None
             endings.append(ending)
+    # An alert in force may have had it before a correction, whether or not its text still names it.
+    in_force = (row for row in readable if row["fields"].get("targets") and not cause_in(row))
+    for alert in sorted(in_force, key=lambda row: (row.get("only_in") != "earlier", -row["time_ms"]))[:_HISTORIES_MAX]:
+        endings += _list_corrections(session, node, alert, sought)
     return max(endings, key=lambda ending: (ending.time_ms, ending.alert_id), default=None)
 
 
