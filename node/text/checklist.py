@@ -15,6 +15,7 @@ class Checklist(NamedTuple):
     rows: Sequence[ChecklistRow]
     if_empty: str = ""  # why one row at least must be ticked, if that is so
     needs_answer: bool = True  # False if it only repeats what the person has just given
+    may_add: bool = True  # False if it only asks about its rows
 
     @property
     def ticked(self) -> list[str]:

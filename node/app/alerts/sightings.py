@@ -78,10 +78,11 @@ def report_sighting(session: Session, words: str, fields: Mapping[str, Value]) -
     for alert in alerts:
         target = targets.get(alert.record.hex(), words)
         stated = other_fields if alert in without_text else fields
+        typed = signed = {"target": target, **stated}
         if doubtful_names and alert.record.hex() not in certain_ids:
-            stated = as_doubtful(session, doubtful_names[0], stated)
-        step = read_step(session, alert, "sighting", {"target": target, **stated})
-        steps.append(replace(step, has_settled_targets="target" not in stated))
+            signed = as_doubtful(session, doubtful_names[0], typed)
+        step = read_step(session, alert, "sighting", signed)
+        steps.append(replace(step, typed=typed, has_settled_targets="target" not in stated))
     return write_changes(session, steps).with_notices(*map(_describe_missing_text, without_text))
 
 

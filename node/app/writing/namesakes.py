@@ -48,5 +48,6 @@ def as_doubtful(session: Session, name: str, fields: Mapping[str, Value]) -> dic
     if fields.get("outcome") != "stopped":
         return {**fields}
     notify_once(session, [Notice(text, advice, is_alarm=True, kind="possibly_wanted")])
-    doubt = _("A person of this name was stopped. It is not known which of the wanted namesakes that is.")
+    # This goes to every reader, so it does not say that another alert wants a namesake.
+    doubt = _("A person of this name was stopped, but his identity is not established.")
     return {**fields, "outcome": "seen", "text": " ".join(map(str, filter(None, (doubt, fields.get("text")))))}

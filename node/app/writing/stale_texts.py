@@ -8,7 +8,7 @@ from ledger.records.lookalikes import compact_number
 from ledger.search.language.target_parts import spell_person
 from ledger.search.language.targets import read_target
 from ledger.search.named_targets import list_named_targets
-from ledger.search.wanted_list import is_meant_target
+from ledger.search.wanted_list import find_target_of, read_sought
 from node.app.core.interaction import QuestionKind, YesOrNo, accepts
 from node.app.core.session import Session
 from node.app.writing.change import RecordChange
@@ -74,7 +74,9 @@ def _list_values(fields: Mapping[str, Value]) -> dict[str, str]:
 
 
 def _names(text: str, value: str) -> bool:
-    return any(is_meant_target(name, [value]) for name in list_named_targets(text, []))
+    """«у Каримова Олима» is read as a woman's name, but may as well be the man's."""
+    matches = (find_target_of(read_sought(name), [value]) for name in list_named_targets(text, []))
+    return any(match is not None and match.doubt in ("", "gender") for match in matches)
 
 
 def _replace(text: str, old: str, new: str) -> str:

@@ -8,6 +8,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
+from keys.errors import UsageError
 from ledger.records.field_values import names
 from ledger.search.language.targets import read_target
 from ledger.search.named_targets import list_named_targets, list_wanted
@@ -27,6 +28,7 @@ from node.app.writing.gate.kept_targets import (
 from node.app.writing.read import check_named_fields, with_assigned
 from node.app.writing.shown import notify_once
 from node.app.writing.stale_texts import offer_corrected_texts
+from node.app.writing.target import shown_target
 from node.app.writing.target_meanings import explain_targets
 from node.text.checklist import Checklist, ChecklistRow
 from node.text.i18n import _
@@ -56,6 +58,8 @@ def settle_targets(session: Session, alert: RecordChange) -> RecordChange:
     A script gets the targets that it gives and those that it omits, and is told what only the text names.
     """
     earlier = _load_earlier(session, alert)
+    if earlier.is_hidden and session.is_answering and not alert.position and _brings_others(alert, earlier):
+        earlier = _open_marked(session, alert, earlier)
     if alert.position or earlier.is_hidden or not session.is_answering:
         alert = keep_unseen_targets(session, alert, earlier.omitted, is_hidden=earlier.is_hidden)
         earlier = replace(earlier, omitted=())
@@ -79,6 +83,21 @@ def _load_earlier(session: Session, alert: RecordChange) -> _Earlier:
     )
 
 
+def _brings_others(update: RecordChange, earlier: _Earlier) -> bool:
+    given = [target for target in names(update.fields.get("targets")) if target not in earlier.targets]
+    return any(map(_list_kinds, (*given, *_list_named(update, earlier))))
+
+
+def _open_marked(session: Session, update: RecordChange, earlier: _Earlier) -> _Earlier:
+    """Ask for a purpose, so that she can say which targets stay. Without one they all do, and the update gets out."""
+    try:
+        for alert in list_updated_alerts(session, update):
+            shown_target(session, id_=alert.record.hex())  # which logs the reading
+    except UsageError:
+        return earlier
+    return replace(earlier, is_hidden=False)
+
+
 def _ask(session: Session, alert: RecordChange, earlier: _Earlier) -> RecordChange:
     targets = names(alert.after.get("targets"))
     unseen = [target for target in targets if earlier.is_hidden and target in earlier.targets]
@@ -98,16 +117,36 @@ def _ask(session: Session, alert: RecordChange, earlier: _Earlier) -> RecordChan
         rows[: TARGETS_MAX - len(unseen)],
         if_empty if rows and not (unseen or is_addition) else "",
     )
-    is_repetition = {*unseen, *checklist.ticked} == {*targets} and all(
+    is_update = not alert.step and alert.after.get("kind") == "update"
+    is_repetition = not (is_update and rows and not alert.names.targets and {*targets} <= {*earlier.targets})
+    is_repetition &= {*unseen, *checklist.ticked} == {*targets} and all(
         row.note in ("", _note_declined()) for row in rows
     )
     texts = tick(checklist._replace(needs_answer=not is_repetition))
     tell_findings(session, [*explain_targets({row.text for row in rows}, texts)])
+    if is_update and not earlier.is_hidden:
+        texts = _ask_what_stays(rows, texts, earlier)
+    # What she has typed and unticked goes, even if the marked alert has it too.
+    unticked = [row.text for row in rows if row.text not in texts]
+    unseen = [target for target in unseen if not is_named(target, unticked)]
     ticked: list[Value] = [*dict.fromkeys([*unseen, *texts])]
     check_named_fields("alert", {"targets": ticked}, ["targets"] if ticked else [])
-    if not alert.step and (unticked := [row.text for row in rows if row.text not in ticked]):
+    if not alert.step and unticked:
         alert = with_dropped(alert, unticked)
     return alert if {*unseen, *texts} == {*targets} or not ticked else with_assigned(alert, {"targets": ticked})
+
+
+def _ask_what_stays(rows: Sequence[ChecklistRow], texts: Sequence[str], earlier: _Earlier) -> list[str]:
+    """Return the ticked texts, after a question about each earlier one for which a row that she has added may stand."""
+    proposed = {row.text for row in rows}
+    has_only_edited = len(texts) <= sum(row.is_ticked is not False for row in rows) and proposed.difference(texts)
+    new_kinds = {kind for text in texts if text not in proposed for kind in _list_kinds(text)}
+    unasked = [row.text for row in rows if row.is_ticked and row.text in texts and is_named(row.text, earlier.targets)]
+    doubtful = [ChecklistRow(text, None) for text in unasked if new_kinds & _list_kinds(text)]
+    if has_only_edited or not doubtful:
+        return [*texts]
+    staying = tick(Checklist(_("Do the earlier ones stay wanted?"), doubtful, may_add=False))
+    return [*(text for text in texts if all(text != row.text for row in doubtful)), *staying]
 
 
 def _list_rows(alert: RecordChange, targets: Sequence[str], earlier: _Earlier) -> list[ChecklistRow]:

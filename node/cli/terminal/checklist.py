@@ -19,10 +19,7 @@ def work_through(prompter: Prompter, checklist: Checklist) -> Checklist:
     """Show a checklist until the person goes on, and then ask about each row that is still undecided."""
     rows = [*checklist.rows]
     while checklist.needs_answer:
-        _show(prompter, checklist.title, rows)
-        if answer := prompter.ask_text(
-            _("Enter goes on, 2 ticks or unticks that row, 2= edits it, and a text adds a row")
-        ):
+        if checklist.may_add and (answer := _ask_for_change(prompter, checklist.title, rows)):
             _apply(prompter, rows, answer)
             continue
         for index, row in enumerate(rows):
@@ -36,10 +33,11 @@ def work_through(prompter: Prompter, checklist: Checklist) -> Checklist:
     return checklist._replace(rows=rows)
 
 
-def _show(prompter: Prompter, title: str, rows: list[ChecklistRow]) -> None:
+def _ask_for_change(prompter: Prompter, title: str, rows: list[ChecklistRow]) -> str:
     prompter.notify(Notice(title))
     for number, row in enumerate(rows, 1):
         prompter.notify(Notice(f"  {number} {_BOXES[row.is_ticked]} {row.text}" + f" ({row.note})" * bool(row.note)))
+    return prompter.ask_text(_("Enter goes on, 2 ticks or unticks that row, 2= edits it, and a text adds a row"))
 
 
 def _apply(prompter: Prompter, rows: list[ChecklistRow], answer: str) -> None:

@@ -197,7 +197,7 @@ class PageCall:
     def screen(self, name: str, *, renews: bool = True, **values: object) -> Response:
         """Render a screen in its frame, with the notices so far below it. `renews` reloads it when entries arrive."""
         purpose = self.session.why
-        if purpose:
+        if purpose and self.shift.is_purpose_typed:
             self.shift.offered_purpose = "" if self.session.memory.purpose_use.is_about_sealed else purpose
         if purpose and self._shows_sealed_record():
             self.shift.is_purpose_sealed = True

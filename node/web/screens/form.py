@@ -262,7 +262,7 @@ def write(call: PageCall) -> Response:
         record = written.ids[0].hex()
         close_form(record)
         if handling_level(fields.get("handling")) and not case:  # the log then names her, and says why she has read it
-            call.shift.give_purpose(_("its writer has just signed it"), f"/r/{record}")
+            call.shift.give_purpose(_("its writer has just signed it"), f"/r/{record}", is_typed=False)
         return written
 
     refusal = refuse_open_lines(answers, questions, lines, lambda: _describe_wrong_readers(call, answers))

@@ -10,7 +10,7 @@ from starlette.responses import Response
 from ledger.records.field_values import names
 from node.api.calls.alerts import ProgressRequest, ProgressRow
 from node.api.calls.readings import ConsultRequest
-from node.api.calls.records import ShowAnswer
+from node.api.calls.records import HistoryRow, ShowAnswer
 from node.api.calls.rows import Fields
 from node.api.calls.states import StateRow
 from node.api.request import as_value, send
@@ -32,6 +32,7 @@ from node.app.subjects.sightings import load_sightings
 from node.app.submission.link_lines import USUAL_RELATIONS
 from node.app.writing.duplicates import TwinCheck
 from node.text.notices import Notice
+from node.text.summaries import row_text
 from node.web.core.request import PageCall, Responder
 from node.web.screens.case import case_values
 from node.web.screens.files import listed_files
@@ -64,6 +65,8 @@ def _show_readable(call: PageCall, view: ShowAnswer, warnings: Sequence[Notice])
     is_case, is_ours = view["type"] == "case", situation.is_ours
     conflicts = {field: list(group) for field, group in groupby(worded_conflicts(view), attrgetter("field"))}
     history = [row for row in view["history"] if row["step"] not in AUTOMATIC_STEPS]
+    if view["type"] == "alert":
+        history = [_without_present_text(row, view) for row in history]
     subjects = {mention.text: mention.subject for mention in mentions_in(view["fields"])}
     return call.screen(
         "case" if is_case else "record",
@@ -94,6 +97,13 @@ def _show_readable(call: PageCall, view: ShowAnswer, warnings: Sequence[Notice])
         progress=_load_progress(call, view),
         **(case_values(call, situation.case_file) if situation.case_file else {}),
     )
+
+
+def _without_present_text(row: HistoryRow, alert: ShowAnswer) -> HistoryRow:
+    """The history repeats an alert's first text only if that has been corrected since."""
+    present = "created", "instruction", alert["fields"].get("instruction")
+    changes = [change for change in row["changes"] if (row["step"], change["field"], change.get("value")) != present]
+    return {**row, "changes": changes}
 
 
 def give_purpose(call: PageCall) -> Response:
@@ -142,6 +152,8 @@ def _order_fields(view: ShowAnswer) -> Fields:
     fields = displayed_fields(view)
     if view["type"] == "case":  # its heading has these
         fields = {name: value for name, value in fields.items() if name not in ("title", "status")}
+    if view["type"] == "alert" and str(fields.get("instruction")) in row_text(view):  # and this one's has its text
+        fields = {name: value for name, value in fields.items() if name != "instruction"}
     order = type_schema(view["type"])["properties"] if view["type"] in type_names() else ()
     return {name: fields[name] for name in (*order, *fields) if name in fields}
 

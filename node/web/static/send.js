@@ -37,9 +37,16 @@ function ask(html) {
   dialog.innerHTML = html;
   showModal(dialog);
   if (dialog.querySelector(".summary, .review")) holdForReading(dialog);
-  // Another answer to an offer or a checklist makes another plan, which the server draws.
+  // Another answer to an offer makes another plan, which the server draws.
   dialog.addEventListener("change", ({ target }) => {
-    if (/^:(offer|checklist)\./.test(target.name)) target.form.requestSubmit(target.form.elements[":again"]);
+    if (target.name.startsWith(":offer.")) target.form.requestSubmit(target.form.elements[":again"]);
+  });
+  // So does a checklist, but only once she has done with it: a dialog that is drawn anew would lose her next tick.
+  dialog.addEventListener("input", ({ target }) => {
+    const isAsShown = target.type === "radio" && target.value === "1";
+    if (!target.name.startsWith(":checklist.") || isAsShown) return;
+    for (const button of dialog.querySelectorAll("footer [name=':answer']")) button.remove();
+    target.form.elements[":again"].hidden = false;
   });
   return new Promise(resolve => {
     let answer = null;

@@ -89,10 +89,11 @@ def test_former_targets_screen_has_no_red_and_each_text_stands_once(units, windo
 def test_sender_sees_her_marked_alert_once_and_its_box_then_asks_for_a_purpose(units, window):
     form = open_form(window) | {"to": "oct", "instruction": "Armed", "targets": "80A911AA"}
     address = window.send("/new/alert", form | {":tlp": "AMBER"})
-    assert "Armed" in window.get(address)
+    assert window.get(address).partition('id="screen"')[2].count("Armed") == 1
     assert "its writer has just signed it" in str(units.run("tosheva", "consultations", address.removeprefix("/r/")))
     screen = search(window, "80A911AA")
     assert ("State a purpose" in screen, "Armed" in screen, "Armed" in window.get(address)) == (True, False, False)
+    assert "just signed" not in window.get(address), "it is not offered as a purpose"
 
 
 def test_stop_form_chooses_none_of_two_namesakes(units, window):

@@ -224,7 +224,8 @@ def _list_unlisted_plates(change: RecordChange) -> list[str]:
         return []
     if change.after.get("kind") == "cancel" or not change.alters("instruction", "headline", "targets"):
         return []
-    return list_untargeted_plates(_join_texts(change.after), names(change.after.get("targets")))
+    taken_out = [*(change.names.targets or ()), *names(change.before.get("targets"))]  # she has decided on those
+    return list_untargeted_plates(_join_texts(change.after), [*names(change.after.get("targets")), *taken_out])
 
 
 def _describe_unlisted_plates(plates: Sequence[str]) -> str:

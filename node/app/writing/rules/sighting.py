@@ -119,9 +119,20 @@ def _tell_namesakes_apart(
         if name is None:
             return as_doubtful(session, typed.value, fields)
         if own_people and not is_meant_target(name, [person.text for person in own_people]):
-            raise UsageError("alert {id} wants another person of that name; nothing was written", id=alert.short)
+            others = {person.alert_id[:7] for person in people if is_meant_target(name, [person.text])}
+            raise _other_person_error(alert, name, sorted(others))
         fields["target"] = str(fields["target"]).replace(typed.value, name)
     return fields
+
+
+def _other_person_error(alert: Target, name: str, wanting_ids: Sequence[str]) -> UsageError:
+    if not wanting_ids:
+        return UsageError("alert {id} wants another person of that name; nothing was written", id=alert.short)
+    return UsageError(
+        "{name} is WANTED, but by alert {id}; nothing was written. Search for that name and year, and report there",
+        name=name,
+        id=", ".join(wanting_ids),
+    )
 
 
 def name_untold_alerts(session: Session, stops: Sequence[RecordChange]) -> Iterator[Notice]:

@@ -52,7 +52,7 @@ def find(
 ) -> int:
     """Print the records that match. Exit with 1 if none does, and with 9 if not everything could be searched.
 
-    With `asks_if_wanted`, exit with 1 unless an alert in force wants what the words name.
+    With `asks_if_wanted`, exit with 0 only if an alert in force wants what the words name, and with 9 if one may.
     """
     text = text_of(words, _("Plate, phone or name?"))
     with open_reading(session) as node:
@@ -72,7 +72,8 @@ def find(
         _print_text(lookup, limit, partly=partly)
         warn_if_stale(session)
     if asks_if_wanted:
-        return 0 if lookup.wanting or lookup.has_unlisted_alert else 1
+        is_certain = lookup.has_unlisted_alert or any(not match.doubt for _row, match in lookup.wanting)
+        return 0 if is_certain else 9 if lookup.wanting else 1
     lists_followed = session.json or format_ != "ids"
     has_followed = lists_followed and lookup.connections and lookup.connections.followed.records
     has_alert = lists_followed and lookup.has_unlisted_alert

@@ -52,6 +52,22 @@ def test_scripts_doubtful_stop_reaches_both_alerts_as_a_sighting(town, name, pro
     assert "TARGET STOPPED" not in town.ok(f"find '{name}' --why check", "Karimov")
 
 
+def test_scripts_doubtful_stop_gets_out_beside_a_sealed_namesake_and_does_not_tell_of_him(town):
+    plain = want("Gafurov Aziz 1990")
+    sealed = town.ok("alert send --to scc-hq --sealed --target 'Gafurov Aziz 1970' Detain --yes", "Karimov").split()[0]
+    town.ok("alert sighting 'Gafurov Aziz' stopped --place Boysun --yes", "Karimov")
+    assert list_reports(town, plain, sealed) == [[("seen", "Gafurov Aziz")]] * 2
+    assert "his identity is not established" in town.json(f"show {plain}", "Karimov")["steps"][0]["fields"]["text"]
+
+
+def test_script_can_tell_a_wanted_plate_from_one_that_is_possibly_wanted(town):
+    town.ok("alert send --to scc-hq --target 60S310DA 'Escorted by 70B311DA' --yes", "Karimov")
+    statuses = [
+        town.run(f"wanted {plate} --why camera", "Karimov")[0] for plate in ("60S310DA", "70B311DA", "80C999CC")
+    ]
+    assert statuses == [0, 9, 1]
+
+
 def test_person_who_cannot_tell_reports_a_sighting(town):
     alerts = want("Umarov Olim 1984"), want("Umarov Olim 1961")
     report(town, "'Umarov Olim' stopped", "I cannot tell")
@@ -84,7 +100,10 @@ def test_stop_on_an_unread_marked_alert_is_refused_if_the_year_is_another_alerts
     alerts = want("Sobirov Anvar 1984", **MARKED), want("Sobirov Anvar 1961", **MARKED)
     with prompted(Typist(["1961"])):
         refusal = town.refused(f"alert sighting {alerts[0]} stopped --target 'Sobirov Anvar'", "Karimov")
-    assert ("another person of that name" in " ".join(refusal.split()), list_reports(town, *alerts)) == (True, [[], []])
+    assert (f"is WANTED, but by alert {alerts[1][:7]}" in " ".join(refusal.split()), list_reports(town, *alerts)) == (
+        True,
+        [[], []],
+    )
 
 
 # -- at a terminal ------------------------------------------------------------------------------------
@@ -92,7 +111,7 @@ def test_stop_on_an_unread_marked_alert_is_refused_if_the_year_is_another_alerts
 
 def test_bare_command_asks_its_questions(town):
     alert = want("01A772BC")
-    report(town, "", "01 A 772 BC", "We stopped", "Boysun")
+    report(town, "", "01 A 772 BC", "stopped", "Boysun")
     [stop] = town.json(f"show {alert}", "Karimov")["steps"]
     assert (stop["fields"]["outcome"], stop["fields"]["place"]) == ("stopped", "Boysun")
 

@@ -1,5 +1,7 @@
 """An alert wants whom its writer ticks, and a corrected value is corrected in the record's text too."""
 
+from unittest.mock import patch
+
 import pytest
 
 from ledger.search.named_targets import list_named_targets
@@ -77,10 +79,29 @@ def test_update_with_a_new_plate_asks_about_each_earlier_plate_and_reads_no_nega
     assert (rows, fields["targets"]) == ([(OLD, None), ("Karimov Olim", True), (NEW, True)], targets)
 
 
-def test_update_of_a_marked_alert_shows_none_of_its_targets_without_a_purpose(town):
-    alert = send_alert("Stop", OLD, handling={"tlp": "AMBER"})
-    fields, rows = run(town, f"alert send --update {alert} 'And {NEW}'", "")
-    assert (rows, fields["targets"]) == ([(NEW, True)], [OLD, NEW])
+@pytest.mark.parametrize(
+    ("typed", "rows", "targets"),
+    [
+        (["", ""], [(NEW, True), (OLD, True)], [OLD, OTHER, NEW]),
+        (["", "2", ""], [(NEW, True), (OLD, True)], [OTHER, NEW]),
+        (["case 7", "", "no", "yes"], [(OLD, None), (OTHER, None), (NEW, True)], [OTHER, NEW]),
+    ],
+)
+def test_update_of_a_marked_alert_asks_for_a_purpose_and_shows_no_target_without_one(town, typed, rows, targets):
+    alert = send_alert("Stop", OLD, OTHER, handling={"tlp": "AMBER"})
+    with patch.object(Typist, "can_ask_passphrase", return_value=True):
+        fields, shown = run(town, f"alert send --update {alert} '{NEW}, and not {OLD}'", *typed)
+    assert (shown, fields["targets"]) == (rows, targets)
+    assert ("case 7" in town.ok(f"consultations {alert}", "Karimov")) == ("case 7" in typed)
+
+
+@pytest.mark.parametrize(
+    ("typed", "targets"),
+    [([NEW, "", "no"], ["Karimov Olim", NEW]), ([f"1={NEW}", ""], [NEW, "Karimov Olim"]), (["2", ""], [OLD])],
+)
+def test_update_whose_text_names_nothing_has_the_checklist_and_an_added_plate_is_a_new_one(town, typed, targets):
+    alert = send_alert("Stop", OLD, "Karimov Olim")
+    assert run(town, f"alert send --update {alert} 'The plate is corrected'", *typed)[0]["targets"] == targets
 
 
 @pytest.mark.parametrize(("answer", "targets"), [("no", [NEW]), ("yes", [OLD, NEW])])
@@ -115,6 +136,7 @@ def test_same_offer_serves_other_records(town):
         ("тел (90) 123-45-67.", "+998901234567", "+998901234568", "тел +998901234568."),
         ("дом 5 901234567", "+998901234567", "+998901234568", "дом 5 +998901234568"),
         ("Нексия 01 A 777 BC (01A777BC)", OTHER, NEW, f"Нексия {NEW} ({NEW})"),
+        ("у Каримова Олима изъят героин", "Каримов Олим", "Каримов Алишер", "у Каримов Алишер изъят героин"),
         ("Едет Каримов Олим, 1985 г.р.", "Каримов Олим 1985", "Каримов Алим 1986", "Едет Каримов Алим, 1986 г.р."),
     ],
 )
