@@ -13,7 +13,6 @@ REMARKS = 3  # the latest, of one match of a search
 OLDER_LIST_ROWS = 25  # of imported wanted lists, that a person's search has beyond its list
 LATER_ALERTS = 8  # of other agencies, that dispute one alert
 LATER_UPDATES = 10  # if more updates of alerts were replaced in turn, a list leaves them out
-CORRECTED_ALERTS: Final = 5  # whose history a look-up reads for a former target; many may name one number to call
 OVERLAPS = 64  # of one operation
 RETURNING_ROWS = 1000  # records in which an erasure or a revocation brings a value back
 CHECKPOINT_ALARMS = 100

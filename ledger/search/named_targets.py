@@ -1,10 +1,10 @@
 """Lists the numbers and people that an alert's text names, so that its writer can make them targets."""
 
-import re
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 from typing import Final
 
+from keys.patterns import LazyPattern
 from ledger.search.language.folding import fold
 from ledger.search.language.name_words import (
     DAUGHTER,
@@ -22,10 +22,10 @@ from ledger.search.wanted_list import WantedAlert, is_meant_target
 
 _NAME_WORDS: Final = range(2, 7)
 _SIGNS: Final = '.:!?()«»"'
-_INITIALS: Final = re.compile(r"(?<![^\s(])(?:(?:[A-ZА-ЯЁЎҚҒҲ]|[SC]h|[OG][‘'ʻ])\. ?){1,2}(?<! )")
+_INITIALS: Final = LazyPattern(r"(?<![^\s(])(?:(?:[A-ZА-ЯЁЎҚҒҲ]|[SC]h|[OG][‘'ʻ])\. ?){1,2}(?<! )")
 # The dot after an initial ends no sentence.
-_SENTENCE_END: Final = re.compile(r"[;!?\n]|(?<=[^\W\d]{3})\.(?!\S)|(?<=[^\W\d]{3})\.(?=[A-ZА-Я][^\W\d]{2})")
-_BIRTH: Final = re.compile(r"(?<![^(])\d[\d./-]*\d(?=[.)-]*(?:$|г|y|й))")  # also in «(1979 г.р.)» and 1979-yil
+_SENTENCE_END: Final = LazyPattern(r"[;!?\n]|(?<=[^\W\d]{3})\.(?!\S)|(?<=[^\W\d]{3})\.(?=[A-ZА-Я][^\W\d]{2})")
+_BIRTH: Final = LazyPattern(r"(?<![^(])\d[\d./-]*\d(?=[.)-]*(?:$|г|y|й))")  # also in «(1979 г.р.)» and 1979-yil
 
 
 def list_named_targets(text: str, targets: Sequence[str]) -> list[str]:

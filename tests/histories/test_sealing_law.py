@@ -98,7 +98,7 @@ SCREENS = (
 )  # fmt: skip
 SCREENS_WITHOUT_SEALED = ("/picture/preview", "/picture/report")  # they are `report` without --sealed
 # Readings differ by design, erasures have their own laws, and only some histories have a case that needs the last.
-UNREAD_REQUESTS = {"consultations", "erasure", "progress"}
+UNREAD_REQUESTS = {"wanted_among", "consultations", "erasure", "progress"}
 
 _WORD = re.compile(r"zu(?:[bdlmnrst][aiu]){2}r|01z\d{3}zz", re.IGNORECASE)
 _STRING = re.compile(r'"(?:[^"\\]|\\.)*"')
@@ -108,7 +108,7 @@ _HEX = re.compile(r"\b[0-9a-f]{7,64}\b")
 _AMOUNT = re.compile(r"(?<!NOT SENT YET: )(?<![\w#:.,-])(?:\d{3,5}|\d+[.,]\d{1,3})(?![\w:.-]| entries)")
 # Labels, and what differs between any two networks: times and positions in logs.
 _IGNORED_KEYS = re.compile(
-    r"sealed.*|marked|handling|readers|.*_ms|.*_at|at|.*arrival|.*cursor|seq|start|refs|hit|format|size"
+    r"includes_sealed|sealed.*|marked|handling|readers|.*_ms|.*_at|at|.*arrival|.*cursor|seq|start|refs|hit|format|size"
     r"|review.*|import_.*|told|note|op"
 )
 _FEW = 3

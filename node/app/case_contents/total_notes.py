@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
+from ledger.records.handling import strictest
 from ledger.search.disagreements import compare_amounts, describe_items, list_uncounted
 from ledger.search.doc_columns import seizure_facts
 from ledger.search.likeness import OTHER_EVENT, SAME_EVENT, find_alike_pairs
@@ -14,17 +15,20 @@ from node.text.double_counting import possible_double_notices, uncounted_notices
 from node.text.i18n import _
 from node.text.labels import item_text
 from node.text.notices import Notice
-from node.text.summaries import list_protections, with_protections
+from node.text.summaries import with_protections
 
 
 def explain_total(contents: CaseContents, *, is_printed: bool) -> list[Notice]:
     """A report outside the case is no part of its printed file, unless that costs the file no further protection."""
     in_total = {event_of(row): row for row in contents.count_seizures_once()}
-    member_ids = {row["id"] for row in contents.seizures}
+    members = [contents.case, *contents.standing]
+    mark, is_sealed = strictest(*(row["marked"] for row in members)), any(row.get("sealed") for row in members)
+
+    def may_name(report: Report) -> bool:
+        return not is_printed or (strictest(mark, report["marked"]) == mark and (is_sealed or not report.get("sealed")))
+
     pairs = [
-        (row, in_total[event_of(row)])
-        for row in contents.joint_reports
-        if event_of(row) in in_total and (row["id"] in member_ids or not (is_printed and list_protections(row)))
+        (row, in_total[event_of(row)]) for row in contents.joint_reports if event_of(row) in in_total and may_name(row)
     ]
     return [
         *describe_second_reports(pair for pair in pairs if "counted_as" not in pair[1]),

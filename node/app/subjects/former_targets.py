@@ -1,7 +1,7 @@
 """Finds out that what is looked up was wanted and is no longer, so that nobody acts on an old order."""
 
 from collections.abc import Iterator, Sequence
-from typing import NamedTuple, cast
+from typing import Final, NamedTuple, cast
 
 from ledger.records.field_values import names
 from ledger.search.named_targets import list_wanted
@@ -18,7 +18,8 @@ from node.text.formatting import when, who_of
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.record_state import is_drill
-from protocol import list_limits
+
+_HISTORIES_MAX: Final = 5  # each is a request, and the number to call back stands in the text of many alerts
 
 
 class FormerTarget(NamedTuple):
@@ -59,7 +60,7 @@ def find_former_target(
     # An alert in force may have had it before a correction, whether or not its text still names it.
     in_force = (row for row in readable if row["fields"].get("targets") and not cause_in(row))
     likeliest = sorted(in_force, key=lambda row: (row.get("only_in") != "earlier", -row["time_ms"]))
-    for alert in likeliest[: list_limits.CORRECTED_ALERTS]:
+    for alert in likeliest[:_HISTORIES_MAX]:
         endings += _list_corrections(session, node, alert, sought)
     return max(endings, key=lambda ending: (ending.time_ms, ending.alert_id), default=None)
 

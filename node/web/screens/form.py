@@ -261,7 +261,7 @@ def write(call: PageCall) -> Response:
             raise
         record = written.ids[0].hex()
         close_form(record)
-        if handling_level(fields.get("handling")) and not case:  # the log then names her, and says why she has read it
+        if answers.type == "alert" and handling_level(fields.get("handling")) and not case:  # it is logged all the same
             call.shift.give_purpose(_("its writer has just signed it"), f"/r/{record}", is_typed=False)
         return written
 

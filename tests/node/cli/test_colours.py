@@ -82,7 +82,7 @@ def test_commands_colour_what_needs_attention_and_nothing_else(office: Office, l
         )
     }
     for command, text in found.items():
-        assert RED in text, command
+        assert (RED in text) == (command != "find"), command  # a retracted match needs no action
         assert "\ufffd[3" + "1m" not in text, command  # ours, shown as text
         assert "\ufffd[0m" not in text, command
         assert THEIRS not in text, command

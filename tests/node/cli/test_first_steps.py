@@ -217,9 +217,10 @@ def test_an_alert_comes_first_and_outlives_a_foreign_cancellation(town: Town, ty
 def test_a_plate_that_is_only_in_an_alerts_text_is_pointed_out(town: Town, typing: Typing) -> None:
     sending, secret = "--home mia-hq alert send --to imt-4 --key Karimov.key", "a long pass phrase 1"
     screen = typing(f"{sending} Stop 40D999EE and 75D555DD", "2", "", secret)
-    assert ("2 [ ] 75D555DD" in screen, "75D555DD: only in the text" in screen) == (True, True)
+    assert ("2 [ ] 75D555DD" in screen, "only in the text" in screen) == (True, False)
+    screen = typing(f"{sending} --target 40D999EE Stop it and 75D555DD --yes", secret)
     town.ok(re.search(r"hamkor (fix \w+ targets\+=\S+)", screen)[1], "Karimov")
-    assert sorted(target["value"] for target in town.json("wanted")["targets"]) == ["40D999EE", "75D555DD"]
+    assert {target["value"] for target in town.json("wanted")["targets"]} == {"40D999EE", "75D555DD"}
     assert "only in the text" not in typing(f"{sending} --target 01A777BC Stop 01A777BC", secret)
 
 

@@ -59,6 +59,9 @@ def test_open_update_form_keeps_the_target_that_a_colleague_adds_meanwhile(units
     alert = units.write("tosheva", "alert", "send", "--to", "oct", "--target", "01A445AA", "Stop", "--yes")
     form = form_inputs(window.get(f"/r/{alert}/update")) | {"targets": ["01A446AA"]}
     units.write("tosheva", "fix", alert, "targets+=01A447AA")
+    dialog = window.post(f"/r/{alert}/update", form).json["dialog"]
+    undecided = re.findall(r'(?s)class="undecided">.*?name="([^"]+)" value="(\w+)"', dialog)
+    form |= {f"{name}.tick": "1" if plate == "01A447AA" else "0" for name, plate in undecided}
     update = window.send(f"/r/{alert}/update", form, press=[AGREE]).removeprefix("/r/")
     assert sorted(units.run("tosheva", "show", update)["fields"]["targets"]) == ["01A446AA", "01A447AA"]
 

@@ -137,7 +137,7 @@ def test_form_begins_with_what_and_ends_with_its_readers(window: Window, type_na
 def test_question_from_a_sealed_case_gives_one_banner(window: Window) -> None:
     case = window.send("/new/case", {"title": "Omega", ":readers": "imt-4, oct"}, press=[AGREE])
     form = form_inputs(window.follow(f"{case}/new/rfi")) | {"to": "oct", "question": "Is it known?"}
-    screen = window.get(window.send("/new/rfi", form, press=["Go on without sharing"]))
+    screen = window.get(window.send("/new/rfi", form, press=[AGREE]))
     assert part(screen, "<main", 'id="screen"').count('class="notice') == 1
     shown, _summary, folded = part(screen, 'id="outcome"', "</div>").partition("<summary>")
     assert "is now in the case «Omega»" in text_of(shown).replace(f"{case[3:10]} ", "")

@@ -11,8 +11,9 @@ from node.app.news.inbox import _match_saved_searches
 from node.app.reading.reader import open_reading
 from node.app.subjects import linked_records, person_groups
 from tests.histories.answers import _at_terminal
+from tests.support.clerk import Typist
 from tests.support.persons import town
-from tests.support.sealed_town import answering
+from tests.support.sealed_town import answering, prompted
 
 __all__ = ["town"]
 pytestmark = pytest.mark.medium
@@ -275,9 +276,9 @@ def test_alert_gets_another_name_as_a_target_only_if_a_person_says_so(town):
     said = town.ok(send, "Karimov")
     assert list_targets(said) == [first]
     assert f"--target '{second} 1979'" in said
-    with answering("yes"):
+    with prompted(Typist(["2", ""])):
         assert list_targets(town.ok(send, "Karimov")) == [first, f"{second} 1979"]
-    with answering("no"):
+    with prompted(Typist([""])):
         assert list_targets(town.ok(send, "Karimov")) == [first]
     town.ok(f"same {ours} {theirs} --no", "Tosheva")
     assert second not in town.ok(send, "Karimov")

@@ -439,7 +439,8 @@ def test_officer_says_which_of_two_wanted_namesakes_was_stopped(town, monkeypatc
     older, younger = send(town, "Karimov Olim Aliyevich 1980"), send(town, "Karimov Olim Valiyevich 1991")
     monkeypatch.setattr("node.cli.terminal.prompter.TerminalPrompter.is_present", lambda _self: True)
     monkeypatch.setattr(
-        "node.cli.terminal.prompter.TerminalPrompter.agree", lambda _self, question, **_: "1991" not in question
+        "node.cli.terminal.prompter.TerminalPrompter.choose",
+        lambda _self, _question, options: options.index("Karimov Olim Aliyevich 1980"),
     )
     town.ok("alert sighting 'Karimov Olim' stopped", "Tosheva")
     assert ["stopped" in town.page(alert) for alert in (older, younger)] == [True, False]

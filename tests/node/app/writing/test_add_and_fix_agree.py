@@ -159,8 +159,7 @@ def test_a_person_gets_the_same_state_and_refusals(town, type_name):
         if not is_same and added[:2] != fixed[:2]
     }
     offered = ("targets", BY_KIND["text"][0])  # only a new alert is offered the plate in its text instead
-    dropped = ("headline", BY_KIND["text"][0])  # only a correction has a target that its text no longer names
-    assert differences == ({("kind", "CANCEL"), offered, dropped} if type_name == "alert" else set())
+    assert differences == ({("kind", "CANCEL"), offered} if type_name == "alert" else set())
 
 
 @pytest.mark.parametrize(("name", "command"), [("tags=konvoy", "hamkor tag"), ("links=abcdef0", "hamkor link")])

@@ -192,7 +192,7 @@ def test_alert_is_begun_by_questions_and_cancelled_by_its_own_command(sit, offic
     assert sit(0, "find", "Kamaz").startswith("ON RECORD: 1 (alert)")
     sit(1, "alert", "cancel", first, "Found")
     office.settled()
-    assert sit(0, "find", "30A111AA").startswith("NO LONGER IN FORCE: 1 (alert CANCELLED)")
+    assert re.match(r"No longer wanted: .* NO LONGER IN FORCE: 1 \(alert CANCELLED\)", sit(0, "find", "30A111AA"))
 
 
 @pytest.mark.medium
