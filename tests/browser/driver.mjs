@@ -76,7 +76,7 @@ const ACTIONS = {
     const element = await find(selector, text);
     await element.evaluate(one => one.scrollIntoView({ block: "center" }));
     // A summary ignores a tap that comes before anybody can have read it.
-    await element.evaluate(one => one.closest("dialog:has(.summary)") && new Promise(done => setTimeout(done, 700)));
+    await element.evaluate(one => one.closest("dialog:has(.summary, .review)") && new Promise(done => setTimeout(done, 700)));
     await element.click(offset ? { offset } : {}).catch(error => {
       if (!error.message.includes("detached from document")) throw error;
       return ACTIONS.click(selector, text, offset);

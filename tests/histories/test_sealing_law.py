@@ -97,8 +97,8 @@ SCREENS = (
     "/analysis", "/analysis/records", "/due",
 )  # fmt: skip
 SCREENS_WITHOUT_SEALED = ("/picture/preview", "/picture/report")  # they are `report` without --sealed
-# Readings differ by design, erasures have their own laws, and only some histories have a case that needs the last.
-UNREAD_REQUESTS = {"wanted_among", "consultations", "erasure", "progress"}
+# Readings differ by design, erasures have their own laws, and only some histories have a case that needs the others.
+UNREAD_REQUESTS = {"consultations", "erasure", "progress", "wanted_among"}
 
 _WORD = re.compile(r"zu(?:[bdlmnrst][aiu]){2}r|01z\d{3}zz", re.IGNORECASE)
 _STRING = re.compile(r'"(?:[^"\\]|\\.)*"')
