@@ -11,6 +11,7 @@ pytestmark = pytest.mark.browser
 def test_tick_that_follows_an_edit_is_kept(tmp_path):
     with running_units(tmp_path, 1) as units, officer_at_work(units, "chromium") as officer:
         officer.go("location.assign('/new/alert')")
+        officer.do("run", "window.readsSummary = true")
         officer.click("label:has([value=oct])")
         officer.fill("[name=instruction]", "Водитель Юнусов Фарход. Пассажир Саттаров Илёс 1991 г.р.")
         officer.click("#writing .primary")

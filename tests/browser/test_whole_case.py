@@ -162,7 +162,7 @@ def test_stop_reaches_the_sender_who_cancels_the_alert(players: Players) -> None
     team.window.shoot("team-cancelled")
     team.tap("#alarms .acknowledge button")
     team.window.do("gone", "#alarms .alarm")
-    team.see("#verdict", team.translate("On record"))
+    team.see("#verdict", team.translate("No longer wanted"))
 
 
 def test_seizure_goes_to_the_laboratory_as_an_exhibit(players: Players) -> None:

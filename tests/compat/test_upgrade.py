@@ -177,6 +177,8 @@ class Fleet(Cluster):
     def check_nothing_is_lost(self, program: str) -> None:
         self.wait(self.converged, "one ledger")
         self.wait(lambda: all(node.status()["programs"] == {program: 5} for node in self.nodes), "one program")
+        # A writer of the old release may have been refused a moment ago, which `status` shows for a while.
+        self.wait(lambda: not any(node.status()["refused_programs"] for node in self.nodes), "no refused program")
         for node in self.nodes:
             assert self.found_at(node) >= {known for records in self.written.values() for known in records}
             assert node.status()["forks"] == 0
