@@ -1,8 +1,10 @@
 """A record in one line, for each audience."""
 
-from node.text.prompter import Prompter, prompting
+from node.text.labels import answer_text
+from node.text.prompter import Prompter, Unattended, prompting
 from node.text.record_state import state_sentences
 from node.text.summaries import row_text
+from node.text.tasks import kind_label
 from node.web.core.dialogue import Dialogue
 
 SEIZURE = {"type": "seizure", "summary": "heroin 2.350 kg, Termiz, 01A777BC", "fields": {"vehicles": ["01A777BC"]}}
@@ -33,3 +35,13 @@ def test_page_is_not_told_what_to_type_for_a_marked_text() -> None:
     with prompting(Dialogue()):
         assert row_text(masked) == "marked RED"
         assert state_sentences(cancelled, 0)[0].endswith(": its text is marked")
+
+
+def test_person_gets_words_for_a_called_off_sealed_request_and_for_the_pointer_to_a_sealed_answer():
+    row = {"type": "rfi", "summary": "to=imt-2", "retracted": "Not needed", "time_ms": 0, "author": AUTHOR}
+    pointer = "Javob shifrlangan: hamkor show 978b09c874"
+    with prompting(Dialogue()):
+        assert (kind_label(row), row_text(row).endswith("its text is withdrawn")) == ("request to a unit", True)
+        assert answer_text(pointer) == "given in a sealed entry"
+    with prompting(Unattended()):
+        assert (row_text(row), answer_text(pointer)) == ("to=imt-2", pointer)

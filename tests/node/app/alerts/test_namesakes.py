@@ -182,3 +182,12 @@ def test_reader_who_is_left_out_of_an_update_is_not_told_that_the_search_is_over
     town.ok(f"alert send --update {alert} --sealed 'Armed' --yes --allow not-wanted", "Karimov")
     town.carry("mia-hq", "imt-4")
     assert "no_longer_wanted" not in json.loads(town.run("find 90C733CC --json", "Aliyev", "imt-4")[1])
+
+
+def test_doubtful_sighting_stays_as_it_is_and_a_year_that_nobody_has_is_refused(town):
+    alerts = want("Qodirov Aziz 1984", **MARKED), want("Qodirov Aziz 1961", **MARKED)
+    assert "not as a stop" not in town.ok("alert sighting 'Qodirov Aziz' seen --yes", "Karimov")
+    with prompted(Typist(["1999"])):
+        refusal = town.refused(f"alert sighting {alerts[0]} stopped --target 'Qodirov Aziz'", "Karimov")
+    assert "another person of that name" in " ".join(refusal.split())
+    assert list_reports(town, *alerts) == [[("seen", "Qodirov Aziz")]] * 2

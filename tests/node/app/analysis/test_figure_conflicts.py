@@ -63,3 +63,9 @@ def test_conflict_of_a_marked_seizure_needs_a_purpose_and_is_logged(town):
     assert "monthly figures" in town.ok(f"consultations {seizure}")
     town.run(f"report Gulzorli {other_side} -o report.html --why 'monthly report'")
     assert "TLP:AMBER" in Path("report.html").read_text()
+
+
+def test_conflict_of_amount_is_named_with_both_amounts(town):
+    seizure = fix_apart(town, "Tolzor", "items='geroin 3 kg'", "items='geroin 4 kg'")
+    said = " ".join(town.ok("stats Tolzor").split())
+    assert (f"IN CONFLICT: {seizure[:7]}" in said, "3 kg" in said, "4 kg" in said) == (True, True, True)

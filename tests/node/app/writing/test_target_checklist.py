@@ -4,8 +4,12 @@ from unittest.mock import patch
 
 import pytest
 
+from keys.errors import UsageError
 from ledger.search.named_targets import list_named_targets
+from node.app.core.interaction import planning, tick
 from node.app.writing.stale_texts import _replace
+from node.text.checklist import Checklist, ChecklistRow
+from node.text.prompter import Prompter
 from tests.support.clerk import Typist
 from tests.support.sealed_town import prompted
 from tests.support.writing_officers import KARIMOV, town
@@ -147,3 +151,25 @@ def test_only_the_old_value_is_replaced_however_it_is_spelt(text, old, new, corr
 def test_cameras_get_the_plates_in_the_text_of_an_alert_without_targets(town):
     town.ok("alert send --to scc-hq 'Stop and search the truck 10B444BB' --yes", "Karimov")
     assert "10B444BB" in town.ok("wanted --why camera", "Karimov")
+
+
+def test_text_that_names_a_target_which_nothing_replaces_is_only_pointed_out(town):
+    alert = send_alert(f"Stop {OLD} and {OTHER}", OLD, OTHER)
+    with prompted(Typist([])):
+        assert f"«{OLD}» still stands" in " ".join(town.ok(f"fix {alert} targets={OTHER}", "Karimov").split())
+
+
+def test_person_may_drop_all_that_a_marked_alerts_text_wants_without_seeing_it(town):
+    alert = KARIMOV.add(
+        "alert", kind="alert", status="actual", to=["scc-hq"], instruction=f"Stop {OLD}", handling={"tlp": "AMBER"}
+    )
+    assert run(town, f"alert send --update {alert} --target {NEW} Armed", "no")[0]["targets"] == [NEW]
+
+
+def test_checklist_is_asked_once_in_a_plan_and_never_of_a_script(town):
+    checklist = Checklist("Who?", [ChecklistRow(OLD, is_ticked=True)])
+    with prompted(Typist([""])), planning(KARIMOV.start_session()):
+        assert [tick(checklist), tick(checklist)] == [[OLD], [OLD]]
+    assert Prompter().check(checklist._replace(needs_answer=False)).ticked == [OLD]
+    with pytest.raises(UsageError, match="Who"):
+        Prompter().check(checklist)
