@@ -101,3 +101,11 @@ def test_stop_form_chooses_none_of_two_namesakes(units, window):
     units.write("karimov", "alert", "send", "--to=imt-4", *targets, "Detain", "--yes")
     form = window.get(re.search(r'id="report-\w+" href="([^"]+)"', search(window, "Saidov Rustam"))[1])
     assert (form.count('name="target"'), " checked" in form.partition('id="sighting"')[2]) == (2, False)
+    assert "which may be somebody or something else" in form
+
+
+def test_stop_form_of_an_unread_marked_alert_has_the_name_that_she_has_looked_up(units, window):
+    alert = ("kind=alert", "status=actual", "to=imt-4", "instruction=Detain", "handling.tlp=AMBER")
+    units.write("karimov", "add", "alert", *alert, "targets=Umarov Jahongir 1983")
+    form = window.get(re.search(r'id="report-\w+" href="([^"]+)"', search(window, "Umarov Jahongir"))[1])
+    assert ('name="target" value="Umarov Jahongir"' in form, "1983" in form) == (True, False)

@@ -67,5 +67,5 @@ def test_conflict_of_a_marked_seizure_needs_a_purpose_and_is_logged(town):
 
 def test_conflict_of_amount_is_named_with_both_amounts(town):
     seizure = fix_apart(town, "Tolzor", "items='geroin 3 kg'", "items='geroin 4 kg'")
-    said = " ".join(town.ok("stats Tolzor").split())
+    said = " ".join(town.ok("stats Tolzor --allow without-marked").split())
     assert (f"IN CONFLICT: {seizure[:7]}" in said, "3 kg" in said, "4 kg" in said) == (True, True, True)

@@ -45,6 +45,7 @@ def run(town, command, *typed):
         ("за рулём В. Цой", ["Цой В."]),
         ("Haydovchi Aliyev Soli 1990 y.", ["Aliyev Soli 1990"]),
         ("Пост А. закрыт", []),
+        ("salom berib karim aytdi", []),
     ],
 )
 def test_name_and_year_stay_within_their_sentence(text, people):
@@ -149,7 +150,7 @@ def test_only_the_old_value_is_replaced_however_it_is_spelt(text, old, new, corr
 
 
 def test_cameras_get_the_plates_in_the_text_of_an_alert_without_targets(town):
-    town.ok("alert send --to scc-hq 'Stop and search the truck 10B444BB' --yes", "Karimov")
+    assert "possibly" not in town.ok("alert send --to scc-hq 'Stop and search the truck 10B444BB' --yes", "Karimov")
     assert "10B444BB" in town.ok("wanted --why camera", "Karimov")
 
 
@@ -173,3 +174,9 @@ def test_checklist_is_asked_once_in_a_plan_and_never_of_a_script(town):
     assert Prompter().check(checklist._replace(needs_answer=False)).ticked == [OLD]
     with pytest.raises(UsageError, match="Who"):
         Prompter().check(checklist)
+
+
+def test_new_plate_that_is_given_as_a_target_asks_for_the_marked_alerts_purpose_too(town):
+    alert = send_alert("Stop", OLD, handling={"tlp": "AMBER"})
+    with patch.object(Typist, "can_ask_passphrase", return_value=True):
+        assert run(town, f"alert send --update {alert} --target {NEW} Armed", "case 8", "", "no")[0]["targets"] == [NEW]
