@@ -69,3 +69,8 @@ def test_conflict_of_amount_is_named_with_both_amounts(town):
     seizure = fix_apart(town, "Tolzor", "items='geroin 3 kg'", "items='geroin 4 kg'")
     said = " ".join(town.ok("stats Tolzor --allow without-marked").split())
     assert (f"IN CONFLICT: {seizure[:7]}" in said, "3 kg" in said, "4 kg" in said) == (True, True, True)
+
+
+def test_period_ends_before_the_midnight_with_which_the_next_begins(town):
+    fix_apart(town, "Uzumzor", "seized_at='2026-03-01 00:00'", "seized_at='2026-03-05 10:00'")
+    assert list_conflicts(town, "Uzumzor until:2026-02 --allow without-marked") == []
