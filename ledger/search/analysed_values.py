@@ -68,9 +68,9 @@ def list_seizure_values(fields: Mapping[str, Value], tags: Iterable[str]) -> dic
 def list_mentions(type_name: str, fields: Mapping[str, Value]) -> Iterator[tuple[str, str, str, str]]:
     """Yield (kind, key, text, date of birth) for each subject in a record's fields.
 
-    A witness or a victim gives none. Nor does an alert's update or cancellation, which would count its target again.
+    A witness or a victim gives none. Nor does a cancellation, which would count its alert's targets again.
     """
-    if is_never_matched(type_name, fields) or (type_name == "alert" and fields.get("kind") != "alert"):
+    if is_never_matched(type_name, fields) or (type_name == "alert" and fields.get("kind") == "cancel"):
         return
     for field, whole_text in texts_holding(fields, "plate", "phone", "own_name", "person", "target"):
         text = whole_text[:_TEXT_CHARS_MAX]

@@ -49,7 +49,7 @@ def entry_line(entry: EntryView) -> None:
     status = entry.get("status")
     mark = "" if status == "ok" else red(f" [{_(str(status))}]")
     if state_word(entry):
-        mark += red(f" [{state_word(entry)}]")
+        mark += style_of_state(entry)(f" [{state_word(entry)}]")
     text = masked_text(entry) or entry_note(entry) or _describe_content(entry)
     columns = f"  {when(entry.get('time_ms'))}  {fit(format_author_unit(entry), 24):<10} {format_type(entry):<10}"
     width = terminal_width() - len(str(entry.get("short"))) - len(columns) - len(_STYLES.sub("", mark)) - 1

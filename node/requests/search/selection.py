@@ -41,6 +41,7 @@ def select(sources: Sources, request: SelectRequest) -> SelectAnswer:
     mentions: list[SubjectMention] = []
     if request.mentions_of:
         mentions = sources.searched.mentions(request.mentions_of, {*selected.ids} - selected.alike)
+        mentions = _without_replaced_alerts(sources, mentions)
         selected = _Selected([*{mention.record for mention in mentions if mention.is_marked}], closed=selected.closed)
     marks = record_marks(ledger, index, selected.ids) if sources.access.count_marked(index.marked())["searched"] else {}
     alike_ids: list[bytes] = [record for record in selected.ids if record in selected.alike]
@@ -80,6 +81,14 @@ def _count_searchable_marked(sources: Sources, request: SelectRequest, query: Qu
         return 0
     named_types = [name for name in type_names() if name.startswith(tuple(query.types))]
     return sum(map(sources.index.marked, named_types)) if named_types else sources.index.marked()
+
+
+def _without_replaced_alerts(sources: Sources, mentions: list[SubjectMention]) -> list[SubjectMention]:
+    """An update names all that stays wanted, and what it has taken out connects nobody."""
+    alert_ids = sorted({mention.record for mention in mentions if mention.type == "alert"})
+    states = sources.current_states().with_entries(alert_ids)
+    replaced_ids = {state.id for _entry, state in states if state.cause == "replaced"}
+    return [mention for mention in mentions if mention.record not in replaced_ids]
 
 
 def _select_through_sealed(sources: Sources, request: SelectRequest, query: Query) -> _Selected:

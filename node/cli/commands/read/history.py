@@ -3,7 +3,8 @@
 from node.app.reading.reader import open_reading
 from node.app.records.history import load_history
 from node.cli.parsing.arguments import Parser, add_id, add_own_key, add_why, runs
-from node.cli.terminal.output import hanging_lines, print_json, red, say, say_lines
+from node.cli.terminal.output import hanging_lines, print_json, say, say_lines
+from node.cli.terminal.row_lines import style_of_state
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.gaps import print_not_found
 from node.system.clock import wall_ms
@@ -28,7 +29,7 @@ def history(session: TerminalSession, *, id_: str) -> int:
         print_json(outcome.answer)
         return 0
     for sentence in state_sentences(outcome.answer, wall_ms()):
-        say_lines(hanging_lines("", sentence, 4, red))
+        say_lines(hanging_lines("", sentence, 4, style_of_state(outcome.answer)))
     rows = outcome.answer["history"]
     for row, start in zip(rows, starts(rows, wall_ms()), strict=True):
         for line in history_lines(row, start):

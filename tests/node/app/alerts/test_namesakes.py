@@ -157,6 +157,8 @@ def test_target_that_an_update_drops_is_no_longer_wanted_and_leads_to_nobody(tow
     )
     assert (answer.get("linked_alerts", []), {hit.get("wanted") for hit in answer["hits"]}) == ([], {None, "known"})
     assert town.run("wanted 50T135OA", "Karimov")[0] != 0
+    plates = {row["key"] for row in town.json("stats --by plate --why figures", "Karimov")["rows"]}
+    assert ("50T135OA" in plates, "50T153OA" in plates) == (False, True)
     assert "no_longer_wanted" not in look_up(town, "50T153OA")
     want("50T135OA")
     assert "no_longer_wanted" not in look_up(town, "50T135OA")
