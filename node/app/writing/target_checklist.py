@@ -118,21 +118,19 @@ def _ask(session: Session, alert: RecordChange, earlier: _Earlier) -> RecordChan
         if_empty if rows and not (unseen or is_addition) else "",
     )
     is_update = not alert.step and alert.after.get("kind") == "update"
-    is_repetition = not (is_update and rows and not alert.names.targets and {*targets} <= {*earlier.targets})
-    is_repetition &= {*unseen, *checklist.ticked} == {*targets} and all(
-        row.note in ("", _note_declined()) for row in rows
-    )
-    texts = tick(checklist._replace(needs_answer=not is_repetition))
+    is_as_given = {*unseen, *checklist.ticked} == {*targets} and all(row.note in ("", _note_declined()) for row in rows)
+    has_given_none = is_update and not alert.names.targets and {*targets} <= {*earlier.targets}
+    texts = tick(checklist._replace(needs_answer=not is_as_given or (has_given_none and bool(rows))))
     tell_findings(session, [*explain_targets({row.text for row in rows}, texts)])
     if is_update and not earlier.is_hidden:
         texts = _ask_what_stays(rows, texts, earlier)
-    # What she has typed and unticked goes, even if the marked alert has it too.
-    unticked = [row.text for row in rows if row.text not in texts]
-    unseen = [target for target in unseen if not is_named(target, unticked)]
+    unticked = [row for row in rows if row.text not in texts]
+    # A marked alert loses a target that she herself has unticked, but none whose row merely began without a tick.
+    unseen = [target for target in unseen if not is_named(target, [row.text for row in unticked if row.is_ticked])]
     ticked: list[Value] = [*dict.fromkeys([*unseen, *texts])]
     check_named_fields("alert", {"targets": ticked}, ["targets"] if ticked else [])
     if not alert.step and unticked:
-        alert = with_dropped(alert, unticked)
+        alert = with_dropped(alert, [row.text for row in unticked])
     return alert if {*unseen, *texts} == {*targets} or not ticked else with_assigned(alert, {"targets": ticked})
 
 

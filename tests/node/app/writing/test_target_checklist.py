@@ -180,3 +180,9 @@ def test_new_plate_that_is_given_as_a_target_asks_for_the_marked_alerts_purpose_
     alert = send_alert("Stop", OLD, handling={"tlp": "AMBER"})
     with patch.object(Typist, "can_ask_passphrase", return_value=True):
         assert run(town, f"alert send --update {alert} --target {NEW} Armed", "case 8", "", "no")[0]["targets"] == [NEW]
+
+
+def test_marked_alert_keeps_a_phone_that_its_update_only_mentions(town):
+    alert = send_alert("Stop", "+998901234567", handling={"tlp": "AMBER"})
+    fields, rows = run(town, f"alert send --update {alert} 'Now in {NEW}, and still uses 90 123 45 67'", "")
+    assert (rows, fields["targets"]) == ([(NEW, True), ("+998901234567", False)], ["+998901234567", NEW])
