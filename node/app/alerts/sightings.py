@@ -92,9 +92,13 @@ def _identify_people(
     """Return the same with each name as the officer narrows it down, and the names that still fit several people."""
     identified, doubtful = list[Sought](), list[str]()
     for value in sought:
-        name = identify_person(session, value.value, loaded.list_people(value)) if value.kind == "name" else value.value
-        identified.append(value._replace(value=name or value.value))
-        doubtful += [] if name else [value.value]
+        name = value.value
+        if value.kind == "name":
+            if narrowed := identify_person(session, name, loaded.list_people(value)):
+                name = narrowed
+            else:
+                doubtful.append(name)
+        identified.append(value._replace(value=name))
     return identified, doubtful
 
 

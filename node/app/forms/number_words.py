@@ -19,12 +19,21 @@ def read_number_words(words: Sequence[str]) -> int | None:
             thousands, number, room = (number or 1) * 1000, 0, 1000
         elif meaning_of(word, "hundred") and number < 10:
             number, room = (number or 1) * 100, 100
-        elif value < room and (number % 100 == 0 or value < 10) and not meaning_of(word, "hundred"):
+        elif value < room and not meaning_of(word, "hundred"):
             number += value
-            room = 100 if value >= 100 else 10 if value >= 20 or meaning_of(word, "ten_before_ones") else 0
+            room = _room_after(word, value)
         else:
             return None
     return thousands + number
+
+
+def _room_after(word: str, value: int) -> int:
+    """Return the bound of what may follow a word: tens follow hundreds, ones follow tens, and nothing follows ones."""
+    if value >= 100:
+        return 100
+    if value >= 20 or meaning_of(word, "ten_before_ones"):
+        return 10
+    return 0
 
 
 def _value_of(folded: str) -> int:

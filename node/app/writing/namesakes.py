@@ -43,10 +43,10 @@ def _list_namesakes(name: str, people: Sequence[WantedPerson]) -> list[WantedPer
 
 def as_doubtful(session: Session, name: str, fields: Mapping[str, Value]) -> dict[str, Value]:
     """Return the fields of a report that may be about a namesake. No release shows a mere sighting as a stop."""
-    text = _("«{name}» fits several wanted people, so this is reported as seen, and not as a stop.").format(name=name)
-    advice = _("Add the patronymic or the year of birth to report the stop.")
     if fields.get("outcome") != "stopped":
         return {**fields}
+    text = _("«{name}» fits several wanted people, so this is reported as seen, and not as a stop.").format(name=name)
+    advice = _("Add the patronymic or the year of birth to report the stop.")
     notify_once(session, [Notice(text, advice, is_alarm=True, kind="possibly_wanted")])
     # This goes to every reader, so it does not say that another alert wants a namesake.
     doubt = _("A person of this name was stopped, but his identity is not established.")

@@ -22,16 +22,16 @@ def read_choice(typed: str, codes: Iterable[str]) -> str:
     for code_of_language in (language(), *LANGUAGES):
         with speaking(code_of_language):
             for code in codes:
-                if fold(typed) in map(fold, list_words(code)):
+                if fold(typed) in map(fold, list_choice_words(code)):
                     return code
     return typed
 
 
-def list_words(code: str) -> list[str]:
+def list_choice_words(code: str) -> list[str]:
     """Return the words for a code in the language in use."""
     return [*(_(_WORDS[code]).split(", ") if code in _WORDS else ()), code_label("kind", code)]
 
 
-def quote_choice(code: str) -> str:
+def name_choice(code: str) -> str:
     """Return a code as a command shows it. Its first word has no sign that a shell would take for a quote."""
-    return list_words(code)[0]
+    return list_choice_words(code)[0]

@@ -105,8 +105,8 @@ def _tell_namesakes_apart(
 
     Whoever has read an alert has chosen its people. Of a marked one she may know only that it wants that name.
     """
-    sought = [value for value in read_sought(str(fields["target"])) if value.kind != "runs"]
-    if not (typed_names := [value for value in sought if value.kind == "name"]):
+    typed_names = [value for value in read_sought(str(fields["target"])) if value.kind == "name"]
+    if not typed_names:
         return fields
     is_unread = bool(alert.marked) and not session.purpose()
     with open_search_for_writing(session, is_secret=step.is_sealed) as search:

@@ -52,7 +52,7 @@ from node.text.formatting import obstacle_text, when, who_of
 from node.text.i18n import _
 from protocol import list_limits
 lazy from node.app.alerts.sightings import report_sighting
-lazy from node.cli.parsing.choices import quote_choice
+lazy from node.cli.parsing.choices import name_choice
 
 _OUTCOMES: Final = ("seen", "stopped")
 
@@ -218,7 +218,7 @@ def alert_sighting(
     """Tell the sender of an alert that its target was seen, or also its addressees that it was stopped."""
     wanted = wanted or text_of((), _("Plate, phone or name?"))
     if outcome is None:  # this is the dialogue. A whole command asks for nothing but the signature
-        options = Unranked(map(quote_choice, _OUTCOMES))
+        options = Unranked(map(name_choice, _OUTCOMES))
         outcome = _OUTCOMES[choose(_("What has happened?"), options)]
         place = place or ask_text(_("Where? You may leave this empty")) or None
     fields = stated_fields(target=target, seen_at=at, place=place, position=position, text=joined_words(remark))

@@ -35,7 +35,7 @@ from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.text.record_state import is_alert_in_force, state_word
 from protocol import list_limits
-lazy from node.cli.parsing.choices import quote_choice
+lazy from node.cli.parsing.choices import name_choice
 lazy from node.cli.views.other_names import note_connections, print_connections
 lazy from node.text.queries import describe_query, query_notice
 
@@ -72,8 +72,9 @@ def find(
         _print_text(lookup, limit, partly=partly)
         warn_if_stale(session)
     if asks_if_wanted:
-        is_certain = lookup.has_unlisted_alert or any(not match.doubt for _row, match in lookup.wanting)
-        return 0 if is_certain else 9 if lookup.wanting else 1
+        if lookup.has_unlisted_alert or any(not match.doubt for _row, match in lookup.wanting):
+            return 0
+        return 9 if lookup.wanting else 1
     lists_followed = session.json or format_ != "ids"
     has_followed = lists_followed and lookup.connections and lookup.connections.followed.records
     has_alert = lists_followed and lookup.has_unlisted_alert
@@ -131,7 +132,7 @@ def _print_text(lookup: Lookup[SearchResult], limit: int, *, partly: bool) -> No
 def _print_stop_command(lookup: Lookup[SearchResult]) -> None:
     certain = (match.sought for _row, match in lookup.wanting if match.sought is not None and not match.doubt)
     if values := ", ".join(dict.fromkeys(sought.value for sought in certain)):
-        command = shlex.join(["hamkor", "alert", "sighting", values]) + f" {quote_choice('stopped')}"
+        command = shlex.join(["hamkor", "alert", "sighting", values]) + f" {name_choice('stopped')}"
         say(_("if you have stopped it: {command}").format(command=command))
 
 

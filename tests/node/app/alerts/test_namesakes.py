@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from node.cli.parsing.choices import list_words, read_choice
+from node.cli.parsing.choices import list_choice_words, read_choice
 from node.cli.toplevel.parser import build_parser
 from node.text.i18n import speaking
 from tests.support.clerk import Typist
@@ -133,8 +133,8 @@ def test_every_choice_has_a_word_that_means_only_it(language):
     with speaking(language):
         for codes in {action.choices for action in actions if action.dest not in technical and action.choices}:
             for code in (code for code in codes if isinstance(code, str)):
-                assert {read_choice(word, codes) for word in list_words(code)} == {code}
-                assert language == "uz" or not list_words(code)[0].isascii(), code
+                assert {read_choice(word, codes) for word in list_choice_words(code)} == {code}
+                assert language == "uz" or not list_choice_words(code)[0].isascii(), code
 
 
 # -- a target that was taken out ----------------------------------------------------------------------
